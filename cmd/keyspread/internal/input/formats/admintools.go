@@ -128,7 +128,7 @@ type replica struct {
 }
 
 func readLogDirs(src *source, in *collector) error {
-	in.reportFormat()
+	in.columns.reportFormat()
 	text, err := src.readAll(in.given.Memory)
 	start := regexp.MustCompile(`(?m)^\{`).FindIndex(text)
 	if err != nil || start == nil {

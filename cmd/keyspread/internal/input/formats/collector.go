@@ -18,42 +18,25 @@ import (
 
 // A collector receives the rows of one input from any format, and tracks errors and findings.
 type collector struct {
-	Options
-	given        Options // as the caller has set them, before any inference
-	mayHaveCount bool    // the input has ignored columns and no count column
-	unixTimes    bool    // an unambiguous time has been read; see checkTime
+	given Options // as the caller has set them, before any inference
 
 	rows int64 // counted so far; excludes the header, blank lines and skipped lines
 
 	counter  *traffic.Counter
 	finder   atomic.Pointer[traffic.Finder] // knows the keys up to the last batch
-	timeline *traffic.Timeline              // nil with NoTimes
-	trace    traffic.Trace                  // nil unless rows are kept
 	loads    loadTable                      // for formats without keys
 	onSample func(Sample) error             // if set, receives the rows instead of the counter
 	fatal    error                          // an error that SkipBad cannot skip
 
-	labels     *keytable.Table // what derived has counted, after the last row; see listedKeys
-	fieldNames []string        // the header, if there is one
-	keyed      keyedRows
-	spellings  []spelling // by field of the key
+	labels    *keytable.Table // what derived has counted, after the last row; see listedKeys
+	keyed     keyedRows
+	spellings []spelling // by field of the key
 
-	reading  reading   // of a table
 	other    []float64 // by key, the sum of a doubted count column
 	unlisted int64     // records in the rows of otherKeys
-	timeStep int64     // greatest common divisor of the times, in seconds
 
-	weigher   *weigher  // nil unless a measure is read
-	durations bool      // the count is a duration
-	measures  []measure // those that are not read
-
-	timeColumns []timeCandidate // nil unless the time is inferred
-	timeColumn  int             // the one that is read
-	keyTimes    keyTimes
-	otherTimes  otherTimes
-	dayAndMonth dateColumn
-	lostTrace   bool // it has exceeded the memory limit
-	otherOrder  bool // see disprovesGuess
+	otherTimes otherTimes
+	otherOrder bool // see disprovesGuess
 
 	sums      int64            // rows that repeat the records of other rows
 	sumRows   map[string]int64 // by label, the records of a row of Options.Totals; 0 if the label has several rows
@@ -80,48 +63,23 @@ type collector struct {
 	origin   origin
 	facts    topicFacts
 	keys     keyBuilder
+	times    timeKeeper
+	columns  columnChooser
 }
 
 func newCollector(name string, o Options) *collector {
 	in := &collector{
-		Options: o, given: o, counter: traffic.NewCounter(),
+		given: o, counter: traffic.NewCounter(),
 		sumRows: map[string]int64{},
 		totals:  profile.Totals{}, loads: loadTable{topics: map[loadKey]map[int]*load{}, groups: map[string]*savedGroup{}},
 	}
 	in.finder.Store(in.counter.Finder())
-	if o.Times >= Buckets {
-		in.timeline = new(traffic.Timeline)
-	}
-	if o.Times >= Rows {
-		in.trace = traffic.Trace{}
-		// Counts by minute, and a trace that is too large to keep, should keep their minutes for up to a week. A profile has wider
-		// buckets, so that merging the parts of an input gives the same profile as reading all of it.
-		in.timeline.Fine = o.Times == Rows
-	}
 	in.log = remarks{name: name, say: o.Note}
 	in.progress = progress{step: o.Progress}
 	in.keys = newKeyBuilder(&in.given, &in.origin)
+	in.times = newTimeKeeper(&in.given, &in.log)
+	in.columns = columnChooser{given: &in.given, log: &in.log, origin: &in.origin, keys: &in.keys, times: &in.times, selected: o.Columns}
 	return in
-}
-
-// reportFormat tells the user what was guessed: the role of a column, or the meaning of fields that have no names.
-func (in *collector) reportFormat() {
-	for _, r := range in.reading.inferred {
-		flag := "--columns " + roleNames[r] + "=NAME"
-		if r == keyRole {
-			flag = "--key"
-		}
-		in.log.note(fmt.Sprintf("%s: using the column %s as the %s; select another with %s",
-			in.log.name, quote(*in.reading.field(r)), roleNames[r], flag))
-	}
-	byPosition := []Format{Keys, CSV, TSV, Uniq, KcatPK, KcatPOKS, ConsoleConsumer, GetOffsets}
-	switch {
-	case in.origin.reason == "" || in.origin.header || !slices.Contains(byPosition, in.origin.format):
-	case in.origin.guessed:
-		in.log.note(fmt.Sprintf("%s: %s, assuming %s; select another format with --input-format", in.log.name, in.origin.reason, in.origin.layout))
-	default:
-		in.log.note(fmt.Sprintf("%s: assuming %s; if that is wrong, add a header", in.log.name, in.origin.layout))
-	}
 }
 
 // add counts a row with its encoded key. The hint may be zero. The caller adds the position to the error.
@@ -131,12 +89,12 @@ func (in *collector) add(r *row, key []byte, hint traffic.Hint) *ReadError {
 		return nil
 	}
 	// All checks come before the first change, so that a row that --skip-bad skips leaves nothing behind.
-	readErr := in.checkTime(r.at)
-	if readErr == nil && in.Times == Replay {
+	readErr := in.times.check(r.at)
+	if readErr == nil && in.times.level == Replay {
 		readErr = checkReplayed(r)
 	}
 	var at int64
-	if readErr == nil && in.trace != nil && r.at.known {
+	if readErr == nil && in.times.trace != nil && r.at.known {
 		at, readErr = r.at.unixNano()
 	}
 	if readErr != nil {
@@ -147,8 +105,8 @@ func (in *collector) add(r *row, key []byte, hint traffic.Hint) *ReadError {
 		return nil
 	}
 	weighed := r
-	if in.weigher != nil {
-		weighed = in.weigher.weigh(*r)
+	if in.columns.weigher != nil {
+		weighed = in.columns.weigher.weigh(*r)
 	}
 	if r.values != nil {
 		readErr = in.countDerived(weighed, key, hint, at)
@@ -182,15 +140,17 @@ func (in *collector) count(r *row, key []byte, hint traffic.Hint, at int64) *Rea
 	if in.given.OnRows != nil && r.records > 0 {
 		in.keepRow(i, at, r.records)
 	}
-	if in.reading.doubted {
+	if in.columns.reading.doubted {
 		in.addOther(i, r.weight)
 	}
 	// Another key has put the records on their partitions, unless the user has selected those too.
-	if r.observed > 0 && (r.values == nil || slices.Contains(in.Columns.roles(), partitionRole)) {
+	if r.observed > 0 && (r.values == nil || slices.Contains(in.columns.selected.roles(), partitionRole)) {
 		in.notePartition(i, r)
 	}
-	if in.timeline != nil && r.at.known {
-		in.noteTime(i, at, r)
+	if in.times.timeline != nil && r.at.known {
+		if err := in.times.add(i, at, r, in.counter); err != nil {
+			in.fail(err)
+		}
 	}
 	return nil
 }
@@ -199,7 +159,7 @@ func (in *collector) count(r *row, key []byte, hint traffic.Hint, at int64) *Rea
 func (in *collector) notePartition(key int, r *row) {
 	load := traffic.Load{Partition: r.observed - 1, Records: r.records, Bytes: r.bytes}
 	if err := in.totals.Add(load); err != nil {
-		in.fatal = fmt.Errorf("%s: %w", in.log.name, err)
+		in.fail(err)
 	}
 	in.placed.Add(key, load)
 	in.noteOrder(key, r)
@@ -207,17 +167,17 @@ func (in *collector) notePartition(key int, r *row) {
 
 // shrink samples the keys if they exceed the memory limit. A replay needs all of them, and fails instead.
 func (in *collector) shrink() {
-	if in.given.Memory == nil || in.Times == Replay {
+	if in.given.Memory == nil || in.times.level == Replay {
 		return
 	}
 	if index := in.counter.Shrink(max(1, in.given.Memory.forCounts()-in.placed.Size())); index != nil {
 		// Sampling has dropped keys and renumbered the others, so everything that holds key indexes must follow. A
 		// trace needs the key of every record, and cannot.
 		in.keyed.sampled = true
-		in.dropTrace()
+		in.times.dropTrace()
 		in.placed.Renumber(index)
 		in.newest.renumber(func(i int) int { return int(index[i]) })
-		in.timeline = in.timeline.Renumber(func(i int) int { return int(index[i]) })
+		in.times.timeline = in.times.timeline.Renumber(func(i int) int { return int(index[i]) })
 	}
 }
 
@@ -247,7 +207,7 @@ func (in *collector) run(src *source, f format) error {
 	if err := in.checkTemplate(f); err != nil {
 		return err
 	}
-	if in.Times != Replay && in.onSample == nil && !f.loadsOnly {
+	if in.times.level != Replay && in.onSample == nil && !f.loadsOnly {
 		src.memory = nil // The counter limits itself.
 	}
 	err := f.read(src, in)
@@ -258,7 +218,7 @@ func (in *collector) run(src *source, f format) error {
 	// column.
 	if in.rows == 0 && in.firstBad.Field == partitionColumn && in.onSample == nil && f.columns && !f.loadsOnly &&
 		f.name != ConsoleConsumer {
-		names := in.Columns
+		names := in.columns.selected
 		names.Partition = noColumn
 		in.firstBad.Fix = "if the column is not a Kafka partition, ignore it with " + names.flags()
 	}
@@ -267,8 +227,8 @@ func (in *collector) run(src *source, f format) error {
 	if err == nil && in.rows > 0 && in.counts.safeToSkip(bad) && !f.loadsOnly {
 		in.firstBad.skippable = bad
 	}
-	if in.firstBad.Field == timeColumn && (in.timeColumns != nil || f.columns && in.firstBad.skippable == 0) && !in.needsTimes() {
-		fixes := []string{in.firstBad.Fix, "if the column is not the time, use " + in.timeFlag(noColumn)}
+	if in.firstBad.Field == timeColumn && (in.times.candidates != nil || f.columns && in.firstBad.skippable == 0) && !in.needsTimes() {
+		fixes := []string{in.firstBad.Fix, "if the column is not the time, use " + in.times.flag(noColumn)}
 		in.firstBad.Fix = strings.Join(words.NonEmpty(fixes), "; ")
 	}
 	return in.firstBad
@@ -280,7 +240,7 @@ func (in *collector) tolerate(err *ReadError) error {
 	if err == nil {
 		return in.fatal
 	}
-	if in.otherOrder = in.disprovesGuess(err); err.fatal || in.otherOrder {
+	if in.otherOrder = in.times.dates.disprovesGuess(err); err.fatal || in.otherOrder {
 		return err
 	}
 	in.counts.addBad(err)
@@ -305,7 +265,7 @@ func (in *collector) tolerate(err *ReadError) error {
 func (in *collector) finish() (*traffic.Traffic, error) {
 	in.shrink()
 	keys := in.counter.Table()
-	if keys.Len() == 0 && in.Times == Replay {
+	if keys.Len() == 0 && in.times.level == Replay {
 		return nil, &ReadError{Name: in.log.name, Problem: "no records with a time", Fix: traceFix}
 	} else if keys.Len() == 0 {
 		return nil, in.emptyError("no keys")
@@ -319,7 +279,7 @@ func (in *collector) finish() (*traffic.Traffic, error) {
 	if in.keys.derived != nil && in.keys.derived.labels.Len() > 0 {
 		in.labels = in.keys.derived.labels.Table()
 	}
-	if in.timeColumns == nil || !in.hasOnlyTotals(keys) { // Otherwise the column describes the keys, and is not used.
+	if in.times.candidates == nil || !in.hasOnlyTotals(keys) { // Otherwise the column describes the keys, and is not used.
 		if readErr := in.checkDates(); readErr != nil {
 			return nil, readErr
 		}
@@ -333,9 +293,9 @@ func (in *collector) finish() (*traffic.Traffic, error) {
 	if err := in.finishTimes(keys); err != nil {
 		return nil, err
 	}
-	if in.durations {
+	if in.columns.durations {
 		in.noteDurations()
-	} else if in.reading.doubted && (!in.reading.onlyIfRegular || isRegular(in.listedKeys(keys))) {
+	} else if in.columns.reading.doubted && (!in.columns.reading.onlyIfRegular || isRegular(in.listedKeys(keys))) {
 		in.compareReadings(keys)
 	}
 	for _, f := range in.offsets.findings() {
@@ -346,16 +306,16 @@ func (in *collector) finish() (*traffic.Traffic, error) {
 	// so that a few duplicates do not silence the warning. A higher share would warn about more real traces.
 	const rowsPerRepeat = 50
 	unique := keys.Len() >= minRows && int64(keys.Len()) >= in.rows-in.rows/rowsPerRepeat
-	if unique && in.mayHaveCount && !finding.Blocked(in.log.findings) && in.Times != Replay && in.given.Compared == nil {
+	if unique && in.columns.mayHaveCount && !finding.Blocked(in.log.findings) && in.times.level != Replay && in.given.Compared == nil {
 		in.log.warn(finding.Finding{Code: NoRepeats})
 	}
 	t := &traffic.Traffic{Keys: keys, KeyBucket: in.keyBucket()}
-	if len(in.trace) > 0 {
-		t.Trace = in.trace
+	if len(in.times.trace) > 0 {
+		t.Trace = in.times.trace
 		t.Trace.Sort()
 	}
-	if in.timeline != nil && len(in.timeline.Records) > 0 {
-		t.Timeline = in.timeline
+	if in.times.timeline != nil && len(in.times.timeline.Records) > 0 {
+		t.Timeline = in.times.timeline
 	}
 	if len(in.totals) > 0 {
 		t.Observed = in.observed(in.totals.Sorted())
@@ -402,7 +362,7 @@ func (in *collector) warnOfPartitionNumbers(keys *keytable.Table) {
 	n := keys.Len()
 	// There is no doubt if the user has chosen the format or the columns, if a header names the key, or if the records
 	// have partitions as well. Numbers that never repeat are a plain list of keys.
-	if in.origin.reason == "" || in.origin.header || in.Columns.isSet() || len(in.totals) > 0 || n < 2 || n > maxPartitions ||
+	if in.origin.reason == "" || in.origin.header || in.columns.selected.isSet() || len(in.totals) > 0 || n < 2 || n > maxPartitions ||
 		records <= int64(n) || in.keys.derived != nil {
 		return
 	}
@@ -427,3 +387,6 @@ func (in *collector) emptyError(problem string) error {
 	}
 	return err
 }
+
+// fail stops the reading after the current row, because of an error that SkipBad cannot skip.
+func (in *collector) fail(err error) { in.fatal = fmt.Errorf("%s: %w", in.log.name, err) }

@@ -76,18 +76,6 @@ func (c Columns) resolve(header []string) Columns {
 	return c
 }
 
-// ignoreStalePartitions leaves out the partition column if another key is selected, because it describes the real key.
-// The column stays if the user selects it too, or asks which client wrote the records.
-func (in *collector) ignoreStalePartitions(header []string) {
-	// For example, --key region asks what would happen with another key. No client explains today's partitions from
-	// that key, so the column would cause a false blocker about a custom partitioner.
-	c := &in.Columns
-	replacesKey := c.Key != "" && columnName(c.Key) != keyColumn && findColumn(header, keyColumn) >= 0
-	if c.has(header, partitionRole) && c.Partition == "" && in.onSample == nil && (replacesKey || c.keyParts(header) != nil) {
-		c.Partition = noColumn
-	}
-}
-
 func (c *Columns) field(r role) *string {
 	return [...]*string{
 		keyRole: &c.Key, countRole: &c.Count, bytesRole: &c.Bytes, tenantRole: &c.Tenant,
@@ -331,52 +319,6 @@ func (c Columns) timeRank(header []string) int {
 		}
 	}
 	return lowest
-}
-
-// describe lists the used and ignored columns.
-func (in *collector) describe(index columnIndex, header []string) string {
-	if in.reading.doubted {
-		index[countRole] = -1
-	}
-	var names []string
-	for _, r := range roleOrder {
-		name := roleNames[r]
-		if given := *in.Columns.field(r); given != "" && columnName(given) != name {
-			name = quote(given) + " as " + name
-		}
-		if index[r] >= 0 {
-			names = append(names, name)
-		}
-	}
-	text := strings.Join(names, ", ")
-	counted := index[countRole] >= 0
-	if !counted {
-		text += " (each row counts 1)"
-	}
-	var unused []string
-	parts := in.Columns.keyParts(header)
-	if counted {
-		parts = append(parts, in.Columns.countParts(header)...)
-	}
-	for i, name := range header {
-		if slices.Contains(index[:], i) || slices.Contains(parts, i) {
-			continue
-		}
-		if s := in.reading.shares; s.perRecord > 0 && s.name == name {
-			text += ", " + quote(name) + " as share"
-			continue
-		}
-		if r, rank := in.Columns.role(name); r == timeRole && rank == 0 {
-			continue // Many commands ignore times, so do not report the column.
-		}
-		unused = append(unused, name)
-		// The ignored column may be a count that was not recognised; see collector.finish.
-		in.mayHaveCount = !counted && in.Columns.Count != noColumn
-	}
-	if len(unused) > 0 {
-		text += "; not used: " + quoteList(unused, 8)
-	}
-	return text
 }
 
 // quoteList quotes names for a message and shortens the list to the first shown entries.

@@ -163,7 +163,7 @@ func readConsole(src *source, in *collector) error {
 		k.setKey(r, key)
 		r.null = r.null || !in.given.HasNullMarker && string(key) == "null"
 		r.setOffset(l.offset)
-		if readErr := in.readMillis(r, line, l.time); readErr != nil || l.partition == nil {
+		if readErr := r.readMillis(in.times.level, line, l.time); readErr != nil || l.partition == nil {
 			return true, readErr
 		}
 		return true, r.setPartition(line, l.partition)
@@ -181,8 +181,8 @@ func binaryKey(key []byte) *ReadError {
 }
 
 // readMillis sets the time of a row from a part of the line that holds a Kafka timestamp.
-func (in *collector) readMillis(r *row, line, text []byte) *ReadError {
-	if in.Times == NoTimes || text == nil || string(text) == "-1" {
+func (r *row) readMillis(level Times, line, text []byte) *ReadError {
+	if level == NoTimes || text == nil || string(text) == "-1" {
 		return nil
 	}
 	return r.setMillis(line, text)
@@ -311,10 +311,10 @@ func inferConsole(src *source, in *collector) (consoleLayout, *ReadError) {
 	if len(lines) == 1 && len(first.fields) > 3 {
 		return refuse("the line seems to hold several records", consoleFix)
 	}
-	if in.Columns.isSet() {
-		i := columnNumber(in.Columns.Key) - first.labelled - 1
-		if i < 0 || i >= len(first.fields) || in.Columns != (Columns{Key: in.Columns.Key}) {
-			return refuse("in this format, only the key can be selected, and only by its position", "remove "+in.Columns.flags())
+	if in.columns.selected.isSet() {
+		i := columnNumber(in.columns.selected.Key) - first.labelled - 1
+		if i < 0 || i >= len(first.fields) || in.columns.selected != (Columns{Key: in.columns.selected.Key}) {
+			return refuse("in this format, only the key can be selected, and only by its position", "remove "+in.columns.selected.flags())
 		}
 		layout.key = fieldRange{i, i}
 		return layout, nil
@@ -468,7 +468,7 @@ func readDumpLog(src *source, in *collector) error {
 				return false, binaryKey(r.key)
 			}
 		}
-		return true, in.readMillis(r, m[1], m[1])
+		return true, r.readMillis(in.times.level, m[1], m[1])
 	})
 	if err == nil && in.rows == 0 {
 		return &ReadError{Name: in.log.name, Problem: "no records", Fix: fix}

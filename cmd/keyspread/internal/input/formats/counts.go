@@ -167,15 +167,17 @@ func (in *collector) addSum(r *row) {
 		return
 	}
 	in.unlisted += r.records
-	in.trace = nil // A trace needs the key of every record.
-	if in.timeline != nil && r.at.known {
-		in.noteTime(-1, 0, r)
+	in.times.trace = nil // A trace needs the key of every record.
+	if in.times.timeline != nil && r.at.known {
+		if err := in.times.add(-1, 0, r, in.counter); err != nil {
+			in.fail(err)
+		}
 	}
 }
 
 // finishTimes completes the timeline of a table of counts.
 func (in *collector) finishTimes(keys *keytable.Table) error {
-	t := in.timeline
+	t := in.times.timeline
 	if t == nil || !in.counts.present {
 		return nil
 	}
@@ -193,22 +195,11 @@ func (in *collector) finishTimes(keys *keytable.Table) error {
 	}
 	// The count of an hour belongs to the whole hour. In the bucket of its first minute, it would look like a burst of
 	// 60 times the rate.
-	if width := in.period(); len(t.Records) > 1 && width > 0 && width%t.Width == 0 {
-		in.timeline = &traffic.Timeline{Width: width, Fine: t.Fine}
-		return in.timeline.Merge(t)
+	if width := in.times.period(); len(t.Records) > 1 && width > 0 && width%t.Width == 0 {
+		in.times.timeline = &traffic.Timeline{Width: width, Fine: t.Fine}
+		return in.times.timeline.Merge(t)
 	}
 	return nil
-}
-
-// period returns the longest usual period that divides all times, in seconds: a day, an hour, 15 minutes, 5 minutes or
-// a minute. Otherwise it returns 0.
-func (in *collector) period() int64 {
-	for _, width := range []int64{secondsPerDay, 3600, 900, 300, 60} {
-		if in.timeStep%width == 0 {
-			return width
-		}
-	}
-	return 0
 }
 
 // hasRowPerKey reports whether a table lists each key once.

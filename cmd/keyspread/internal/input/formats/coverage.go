@@ -213,9 +213,9 @@ func (in *collector) shownCoverage(t *traffic.Traffic) (f finding.Finding, restR
 	low, high := 1.0, 1.0
 	switch {
 	// Percentages per period or per tenant add up to a multiple of 100.
-	case in.reading.shares.perRecord > 0 && in.hasRowPerKey(t.Keys):
+	case in.columns.reading.shares.perRecord > 0 && in.hasRowPerKey(t.Keys):
 		f.Variant = finding.ByPercentages
-		low, high = in.reading.shares.coverage(all, in.rows)
+		low, high = in.columns.reading.shares.coverage(all, in.rows)
 	case in.statedTotal(all) > 0:
 		f.Variant = finding.ByTotal
 		low = float64(all) / float64(in.statedTotal(all))
@@ -266,11 +266,11 @@ func (in *collector) cover(input *Input) (err error) {
 	if in.origin.format == ProfileFormat && in.facts.scan == nil {
 		return in.coverProfile(t)
 	}
-	if !in.counts.present || in.Times == Replay {
+	if !in.counts.present || in.times.level == Replay {
 		return in.refuseCoverage()
 	}
-	if in.reading.areRates && in.hasRowPerKey(t.Keys) {
-		t.Rate = float64(in.counts.records) / in.reading.scale
+	if in.columns.reading.areRates && in.hasRowPerKey(t.Keys) {
+		t.Rate = float64(in.counts.records) / in.columns.reading.scale
 	}
 	if in.counts.records == 0 || finding.Has(in.log.findings, TotalRow) { // Nothing adds up until a total is settled.
 		return nil
@@ -386,7 +386,7 @@ func (in *collector) refuseCoverage() error {
 	switch {
 	case in.given.Coverage == 0:
 		return nil
-	case in.mayHaveCount:
+	case in.columns.mayHaveCount:
 		return fmt.Errorf("%w, or choose the count with --columns count=NAME", ErrNoCounts)
 	}
 	return ErrNoCounts

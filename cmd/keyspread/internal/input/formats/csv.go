@@ -121,7 +121,7 @@ type tableReader struct {
 
 func readDelimited(src *source, in *collector) error {
 	s := src.sample(sampleSize)
-	s.names = in.Columns
+	s.names = in.columns.selected
 	separator := byte(',')
 	if in.origin.format == TSV {
 		separator = '\t'
@@ -137,8 +137,8 @@ func readDelimited(src *source, in *collector) error {
 		}
 	}
 	// A .csv or .tsv extension does not prove that a single unquoted column holds keys, so check the content.
-	if in.origin.reason != "" && len(t.first()) == 1 && !in.Columns.has(t.first(), keyRole) &&
-		!in.Columns.isSet() && s.text[0] != '"' {
+	if in.origin.reason != "" && len(t.first()) == 1 && !in.columns.selected.has(t.first(), keyRole) &&
+		!in.columns.selected.isSet() && s.text[0] != '"' {
 		if readErr := s.checkKeys(); readErr != nil {
 			return src.sampleError(readErr)
 		}
@@ -184,7 +184,7 @@ type tableBatch struct {
 }
 
 func (d *tableReader) fill(b *tableBatch, text []byte, err error) {
-	b.reset(d.in.reading.weighting, d.in.dayAndMonth.order)
+	b.reset(d.in.columns.reading.weighting, d.in.times.dates.order)
 	b.starts = b.starts[:0]
 	b.scanner = newCSVScanner(text, d.sample.separator, err == io.EOF)
 	record := &b.scanner.record
@@ -248,9 +248,9 @@ func (d *tableReader) start(first *csvRecord, line int) error {
 		}
 	}
 	d.needsValue = d.columns[countRole] >= 0 || d.columns[timeRole] >= 0 || in.keys.sums.hasTimes
-	in.origin.layout = fmt.Sprintf("%s %s a header: %s", in.origin.format, with, in.describe(d.columns, header))
-	in.reportFormat()
-	if in.timeline == nil {
+	in.origin.layout = fmt.Sprintf("%s %s a header: %s", in.origin.format, with, in.columns.describe(d.columns, header))
+	in.columns.reportFormat()
+	if in.times.timeline == nil {
 		d.columns[timeRole] = -1
 	}
 	d.roles = slices.DeleteFunc(slices.Clone(roleOrder), func(r role) bool { return d.columns[r] < 0 })
@@ -272,40 +272,40 @@ func (d *tableReader) findPadding(header []string) {
 func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 	in, t := d.in, d.sample
 	// The line user-7,3 usually has a count. For the caller of Samples, it has a partition.
-	if in.onSample != nil && !in.Columns.isSet() && len(header) == 2 && isInteger([]byte(header[1])) {
-		in.Columns = Columns{Key: "1", Partition: "2"}
+	if in.onSample != nil && !in.columns.selected.isSet() && len(header) == 2 && isInteger([]byte(header[1])) {
+		in.columns.selected = Columns{Key: "1", Partition: "2"}
 	}
-	namesKey := in.Columns.Key == "" && in.Columns.has(header, keyRole) // as the header key,1,2 does
-	isData := in.Columns.byPosition() && !t.hasHeader() && !namesKey
+	namesKey := in.columns.selected.Key == "" && in.columns.selected.has(header, keyRole) // as the header key,1,2 does
+	isData := in.columns.selected.byPosition() && !t.hasHeader() && !namesKey
 	if isData {
 		header = columnNumbers(len(header))
 		// The methods of a table expect a header, so the numbers of the columns serve as one.
 		t.rows = slices.Concat([][]string{header}, t.rows)
 		t.headerless = true
 	}
-	in.Columns = in.Columns.resolve(header)
+	in.columns.selected = in.columns.selected.resolve(header)
 	if !isData && slices.Equal(t.first(), header) {
-		d.parts = t.addParts(in.Columns)
+		d.parts = t.addParts(in.columns.selected)
 		header = t.first()
 	}
-	in.ignoreStalePartitions(header)
-	in.settleKey(t)
+	in.columns.ignoreStalePartitions(header)
+	in.columns.settleKey(t)
 	// The first row may be data, and the sample can end within a very long header.
-	if t.findKey(in.Columns) >= 0 && slices.Equal(t.first(), header) {
-		in.infer(t)
+	if t.findKey(in.columns.selected) >= 0 && slices.Equal(t.first(), header) {
+		in.columns.infer(t)
 	}
-	hasKey := in.Columns.has(header, keyRole)
-	if in.onSample != nil && !(hasKey && in.Columns.has(header, partitionRole)) {
-		return cmp.Or(in.Columns.missing(header), in.Columns.noPairError(header))
+	hasKey := in.columns.selected.has(header, keyRole)
+	if in.onSample != nil && !(hasKey && in.columns.selected.has(header, partitionRole)) {
+		return cmp.Or(in.columns.selected.missing(header), in.columns.selected.noPairError(header))
 	}
 	if !hasKey && !isData {
 		return d.defaultColumns(header)
 	}
-	if !hasKey && in.Columns.Key == "" { // The values, and not the numbers of the columns, show which is the key.
+	if !hasKey && in.columns.selected.Key == "" { // The values, and not the numbers of the columns, show which is the key.
 		return d.noHeaderError()
 	}
 	in.origin.header = !isData
-	if in.Columns.named(topicMember) == unused {
+	if in.columns.selected.named(topicMember) == unused {
 		d.topic = findColumn(header, topicMember)
 	}
 	if d.width > maxFields {
@@ -313,19 +313,19 @@ func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 			Field: "header", Problem: fmt.Sprintf("%d columns, but at most %d are read", d.width, maxFields),
 		}
 	}
-	if d.columns, readErr = in.Columns.index(header, in.timeline != nil); readErr != nil {
+	if d.columns, readErr = in.columns.selected.index(header, in.times.timeline != nil); readErr != nil {
 		return readErr
 	}
-	d.keyParts = in.Columns.keyParts(header)
-	d.countParts = in.Columns.countParts(header)
-	in.reading.summed = d.countParts != nil // The sample may have been too short for infer.
+	d.keyParts = in.columns.selected.keyParts(header)
+	d.countParts = in.columns.selected.countParts(header)
+	in.columns.reading.summed = d.countParts != nil // The sample may have been too short for infer.
 	d.offset = findColumn(header, offsetColumn)
 	return nil
 }
 
 // defaultColumns assigns roles by position in a table that does not name its key column.
 func (d *tableReader) defaultColumns(first []string) *ReadError {
-	names := d.in.Columns
+	names := d.in.columns.selected
 	switch {
 	case !names.isSet() && isTraceRow(first) && fraction.MatchString(first[1]): // The default key would be a measurement.
 	// The row 2026-03-01 00:00:00,m1,200000 from Spark or Hive fits the default time,key,tenant. Its 200,000 records

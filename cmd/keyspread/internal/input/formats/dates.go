@@ -115,6 +115,7 @@ func cutDayAndMonth(text []byte) (first, second int, separator byte, year []byte
 
 // A dateColumn watches whether the dates of a table could also be read with day and month swapped.
 type dateColumn struct {
+	stated    dateOrder // see Options.dateOrder
 	order     dateOrder
 	guessed   bool // the first rows do not settle the order
 	shortYear bool
@@ -125,10 +126,10 @@ type dateColumn struct {
 	seen    bool
 }
 
-// guessDateOrder chooses the order from the first rows of a table. All columns count, because one program has written them.
-func (in *collector) guessDateOrder(t table) {
-	d, likely := &in.dayAndMonth, dayFirst
-	d.order = in.given.dateOrder
+// guessOrder chooses the order from the first rows of a table. All columns count, because one program has written them.
+func (d *dateColumn) guessOrder(t table) {
+	likely := dayFirst
+	d.order = d.stated
 	for _, row := range t.rows {
 		for _, cell := range row {
 			first, second, separator, year := cutDayAndMonth(bytes.TrimSpace([]byte(cell)))
@@ -165,14 +166,14 @@ func (d *dateColumn) add(at timestamp) {
 }
 
 // disprovesGuess reports whether a bad row only shows that the table must be read again in the other order.
-func (in *collector) disprovesGuess(err *ReadError) bool {
-	return errors.Is(err, errDateOrder) && !in.dayAndMonth.settled && in.given.dateOrder == eitherOrder
+func (d *dateColumn) disprovesGuess(err *ReadError) bool {
+	return errors.Is(err, errDateOrder) && !d.settled && d.stated == eitherOrder
 }
 
 // loadInOtherOrder reads the input again after disprovesGuess.
 func (in *collector) loadInOtherOrder() (*Input, error) {
 	o := in.restarted()
-	o.dateOrder = dayFirst + monthFirst - in.dayAndMonth.order
+	o.dateOrder = dayFirst + monthFirst - in.times.dates.order
 	return loadAgain(in.log.name, o)
 }
 
@@ -190,8 +191,8 @@ const isoFix = "in the spreadsheet, give the column the format yyyy-mm-dd hh:mm:
 
 // checkDates returns an error if the times that have been read could as well be others.
 func (in *collector) checkDates() *ReadError {
-	t, d := in.timeline, in.dayAndMonth
-	if t == nil || len(t.Records) == 0 || in.fieldNames == nil && in.origin.format != CSV && in.origin.format != TSV {
+	t, d := in.times.timeline, in.times.dates
+	if t == nil || len(t.Records) == 0 || in.columns.fieldNames == nil && in.origin.format != CSV && in.origin.format != TSV {
 		return nil
 	}
 	from, to := t.Start(0), t.Start(len(t.Records)-1)
@@ -212,8 +213,8 @@ func (in *collector) checkDates() *ReadError {
 	default:
 		return nil
 	}
-	if in.timeColumns != nil && !in.needsTimes() {
-		readErr.Fix += "; if the column is not the time, use " + in.timeFlag(noColumn)
+	if in.times.candidates != nil && !in.needsTimes() {
+		readErr.Fix += "; if the column is not the time, use " + in.times.flag(noColumn)
 	}
 	return readErr
 }

@@ -312,37 +312,6 @@ func (t table) likeliestCount(columns []int) (count int, isNamed bool) {
 	return count, meaningOf(t.first()[count]) >= proportion && !hasRival
 }
 
-// infer completes the columns from the first rows of a table, which start with its header.
-func (in *collector) infer(t table) {
-	if in.onSample != nil { // The partition of a key does not depend on its count.
-		return
-	}
-	t.compared = in.given.Compared
-	in.durations = in.selectMeasure(t)
-	in.reading = t.read(in.Columns)
-	in.Columns = in.reading.Columns
-	in.fieldNames = t.first()
-	if in.weigher != nil {
-		in.reading.amounts = &in.weigher.measure
-	}
-	if in.given.Columns.Count != "" { // The user has selected durations, and need not hear which column they are weighed against.
-		in.reading.inferred = slices.DeleteFunc(in.reading.inferred, func(r role) bool { return r == countRole })
-	}
-	// Rates and shares give the proportions of the keys, but the number of records is made up; see scaleFor.
-	if in.reading.scale > 0 {
-		in.Columns.Bytes = noColumn // Without a number of records, their size is unknown.
-		in.log.warn(finding.Finding{Code: finding.RelativeWeights, Severity: finding.Note})
-	}
-	in.measures = in.unusedMeasures(t)
-	in.inferTime(t)
-	in.findTimeField(t.first())
-	in.reading.summed = in.Columns.countParts(t.first()) != nil
-	if count := findName(t.first(), in.Columns.Count); count >= 0 && in.Columns.Count != "" {
-		in.reading.countSelector = in.origin.selectorOf(t.first(), count)
-	}
-	in.keys.sums.hasTimes = in.Columns.has(t.first(), timeRole) || in.Columns.Time != ""
-}
-
 // addOther adds a row to the reading in which a doubted column is the count.
 func (in *collector) addOther(key int, weight float64) {
 	in.other = append(in.other, make([]float64, max(0, key+1-len(in.other)))...)
@@ -363,7 +332,7 @@ const tolerance = 0.05
 // those who take it from the times.
 func (in *collector) compareReadings(keys *keytable.Table) {
 	// A replay takes its rate from the times, and sampling may have omitted the other reading's hot key.
-	differ := in.Times == Replay || keys.Sampling() != nil
+	differ := in.times.level == Replay || keys.Sampling() != nil
 	for _, n := range append([]int{usualPartitions}, in.given.Stated.Partitions...) {
 		if differ {
 			break
@@ -372,13 +341,13 @@ func (in *collector) compareReadings(keys *keytable.Table) {
 		otherTop, otherBusiest := largestShares(keys, n, func(i int) float64 { return in.other[i] })
 		differ = !sharesAgree(n, top, busiest, otherTop, otherBusiest)
 	}
-	if !differ && (in.timeline == nil || len(in.timeline.Records) == 0) {
+	if !differ && (in.times.timeline == nil || len(in.times.timeline.Records) == 0) {
 		return
 	}
-	counted := in.Columns
+	counted := in.columns.selected
 	counted.Key, counted.Tenant = "", "" // These have their own flags, which stay as they are.
 	counted.Time = in.given.Columns.Time // Pasting a guess would settle a doubt that the user has not seen.
-	counted.Count = cmp.Or(in.reading.countSelector, counted.Count)
+	counted.Count = cmp.Or(in.columns.reading.countSelector, counted.Count)
 	single := counted
 	single.Count = noColumn
 	f := finding.Finding{Code: finding.UnusedCount, Severity: finding.Note, With: counted.flags(), Without: single.flags()}

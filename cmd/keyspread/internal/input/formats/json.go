@@ -144,35 +144,35 @@ type roleSet uint
 
 // readJSON reads objects with the given columns, or with the user's if they are nil.
 func readJSON(src *source, in *collector, columns *Columns) error {
-	j := &jsonReader{src: src, in: in, reportFormat: sync.OnceFunc(in.reportFormat)}
+	j := &jsonReader{src: src, in: in, reportFormat: sync.OnceFunc(in.columns.reportFormat)}
 	j.columns.Store(columns)
 	if columns == nil {
 		t := src.sample(sampleSize).objects()
-		parts := t.addParts(in.Columns, t.nestedTimes()...)
-		in.settleKey(t)
-		in.infer(t)
+		parts := t.addParts(in.columns.selected, t.nestedTimes()...)
+		in.columns.settleKey(t)
+		in.columns.infer(t)
 		for i, part := range parts {
-			if in.Columns.hasRole(t.first(), len(t.first())-len(parts)+i) {
+			if in.columns.selected.hasRole(t.first(), len(t.first())-len(parts)+i) {
 				j.parts = append(j.parts, memberPart{part, t.first()[part.column]})
 			}
 		}
-		if readErr := in.Columns.checkRange(t.first()); readErr != nil {
+		if readErr := in.columns.selected.checkRange(t.first()); readErr != nil {
 			return src.sampleError(readErr)
 		}
-		if readErr := t.noKeyColumn(); readErr != nil && !in.Columns.has(t.first(), keyRole) {
+		if readErr := t.noKeyColumn(); readErr != nil && !in.columns.selected.has(t.first(), keyRole) {
 			readErr.Line = 1
 			return src.sampleError(readErr)
 		}
-		j.inRange = in.Columns.membersInRange(t.first())
+		j.inRange = in.columns.selected.membersInRange(t.first())
 	}
 	// rpk indents its objects over several lines. Only a brace in the first column is likely to start a new object.
 	if err := readChunks(src, in.batches(), "\n{", j.fill, j.addChunk); err != nil {
 		return err
 	}
 	// Some tools omit null members, so a selected member counts as missing only if no object had it.
-	for _, r := range in.Columns.roles() {
+	for _, r := range in.columns.selected.roles() {
 		if j.seen&(1<<r) == 0 && j.firstNames != nil {
-			readErr := in.Columns.missingColumnError(r, j.firstNames)
+			readErr := in.columns.selected.missingColumnError(r, j.firstNames)
 			readErr.Name = in.log.name
 			return readErr
 		}
@@ -235,12 +235,12 @@ type memberRole struct {
 
 // reset empties a batch.
 func (j *jsonReader) reset(b *jsonBatch) {
-	b.reset(j.in.reading.weighting, j.in.dayAndMonth.order)
+	b.reset(j.in.columns.reading.weighting, j.in.times.dates.order)
 	b.places = b.places[:0]
 	b.length = 0
 	b.seen = 0
 	b.format = j.in.origin.format
-	b.times = j.in.Times != NoTimes
+	b.times = j.in.times.level != NoTimes
 	b.columns = j.columns.Load()
 	b.inRange = j.inRange
 	b.parts = j.parts
@@ -278,10 +278,10 @@ func (j *jsonReader) addSingle(object []byte) error {
 		scanned := len(b.members)
 		b.addParts(object)
 		j.firstNames = jsonNames(b.members)
-		in.ignoreStalePartitions(j.firstNames)
-		b.columns = new(in.Columns)
+		in.columns.ignoreStalePartitions(j.firstNames)
+		b.columns = new(in.columns.selected)
 		if len(b.members) > 0 {
-			in.origin.layout += ": " + in.describe(b.findLayout().index, j.firstNames)
+			in.origin.layout += ": " + in.columns.describe(b.findLayout().index, j.firstNames)
 			j.columns.Store(b.columns)
 		}
 		b.members = b.members[:scanned]

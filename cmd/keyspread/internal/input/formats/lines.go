@@ -121,7 +121,7 @@ func readRows(src *source, in *collector, parse lineParser) error {
 
 // readLines counts the rows that parse finds. It calls parse in order, because a line can depend on earlier ones.
 func readLines(lines *Lines, in *collector, parse lineParser) error {
-	in.reportFormat()
+	in.columns.reportFormat()
 	start := func(b *lineBatch) func() {
 		b.fill(lines, parse)
 		if len(b.text) == 0 && len(b.rows) == 0 {

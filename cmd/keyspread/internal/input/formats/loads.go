@@ -139,7 +139,7 @@ func (t *loadTable) warnIncomplete(in *collector, p PartitionLoads) {
 // forEachLine calls parse for each line, skipping blank lines and status messages. It adds
 // positions to errors.
 func forEachLine(src *source, in *collector, parse func(line []byte) *ReadError) error {
-	in.reportFormat()
+	in.columns.reportFormat()
 	lines := linesOf(src, nil)
 	for number, line := range lines.All() {
 		if len(line) == 0 || isToolMessage(line) {

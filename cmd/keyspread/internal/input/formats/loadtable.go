@@ -77,7 +77,7 @@ func findLoadColumns(t table, names Columns) (c loadColumns, ok bool) {
 
 func readLoadTable(src *source, in *collector) error {
 	t, _ := src.sample(sampleSize).table()
-	c, ok := findLoadColumns(t, in.Columns)
+	c, ok := findLoadColumns(t, in.columns.selected)
 	if !ok {
 		return &ReadError{
 			Name: src.name, Line: 1, Problem: "want the column partition and one of count, bytes, lag and end offset",

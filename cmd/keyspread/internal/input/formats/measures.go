@@ -133,25 +133,25 @@ func deviation(values []float64) (sum float64) {
 }
 
 // unusedMeasures returns the measures that no flag has selected or ruled out. The other columns must have their roles.
-func (in *collector) unusedMeasures(t table) []measure {
+func (cc *columnChooser) unusedMeasures(t table) []measure {
 	var totals, means []measure // The totals come first, because the user can select those as they are.
-	header, stated := t.first(), in.given.Columns
-	count := in.Columns.find(header, countRole)
-	counted := count >= 0 && !in.reading.doubted
+	header, stated := t.first(), cc.given.Columns
+	count := cc.selected.find(header, countRole)
+	counted := count >= 0 && !cc.reading.doubted
 	for i := range header {
-		if in.Columns.hasRole(header, i) || t.isKeyField(in.Columns, i) || slices.Contains(in.Columns.countParts(header), i) {
+		if cc.selected.hasRole(header, i) || t.isKeyField(cc.selected, i) || slices.Contains(cc.selected.countParts(header), i) {
 			continue
 		}
 		m, ok := t.measureIn(i)
-		isSettled := *stated.field(cmp.Or(m.role, countRole)) != "" || m.role == bytesRole && in.Columns.has(header, bytesRole)
+		isSettled := *stated.field(cmp.Or(m.role, countRole)) != "" || m.role == bytesRole && cc.selected.has(header, bytesRole)
 		// In a trace, a column such as event_time can have the seconds since the start.
 		if !ok || isSettled || !counted && m.role == countRole && t.mayBeTime(i) {
 			continue
 		}
-		m.selector = in.origin.selectorOf(header, i)
+		m.selector = cc.origin.selectorOf(header, i)
 		m.instead = noColumn
 		if counted && m.role == countRole {
-			m.instead = in.origin.selectorOf(header, count)
+			m.instead = cc.origin.selectorOf(header, count)
 		}
 		text := spaced(m.name) // A name such as size or latency can stand for totals or for means.
 		m.means = counted && (meanName.MatchString(text) || !totalName.MatchString(text) && t.looksLikeMeans(m, i, count))
@@ -195,8 +195,8 @@ func (w *weigher) weigh(r row) *row {
 
 // selectMeasure looks at the columns that the user has selected, and gives the role of a measure to one that needs a weigher.
 // It reports whether the count is a duration. A plain column of bytes keeps its own role, which is faster to read.
-func (in *collector) selectMeasure(t table) (durations bool) {
-	c, header := &in.Columns, t.first()
+func (cc *columnChooser) selectMeasure(t table) (durations bool) {
+	c, header := &cc.selected, t.first()
 	isPlain := func(cell string) bool { return isCount(cell) || cell == "" || cell == nullText }
 	for _, selected := range []role{countRole, bytesRole} {
 		name := *c.field(selected)
@@ -205,52 +205,52 @@ func (in *collector) selectMeasure(t table) (durations bool) {
 			continue
 		}
 		m, isMeasure := t.measureIn(column)
-		m.means = in.given.tried.means && in.given.tried.name == name
+		m.means = cc.given.tried.means && cc.given.tried.name == name
 		// Read as totals, means would make every key look equally busy. The user may have multiplied them already, and kept the name.
-		if isMeasure && in.given.tried.name == "" && meanName.MatchString(spaced(name)) {
+		if isMeasure && cc.given.tried.name == "" && meanName.MatchString(spaced(name)) {
 			others := *c
 			*others.field(selected), others.measure = "", name
 			r := t.read(others)
 			m.means = r.has(header, countRole) && !r.doubted && t.looksLikeMeans(m, column, r.find(header, countRole))
-			if m.means && in.given.perAmount == 0 { // The second pass does not repeat the remark.
-				in.log.note(in.log.name + ": the column " + quote(name) + " has means, and is multiplied by the count")
+			if m.means && cc.given.perAmount == 0 { // The second pass does not repeat the remark.
+				cc.log.note(cc.log.name + ": the column " + quote(name) + " has means, and is multiplied by the count")
 			}
 		}
 		var weighs bool
 		if selected == countRole {
 			durations = isMeasure && m.role == countRole
-			weighs = (durations || m.means) && in.given.Reopen != nil && in.Times != Replay && !in.given.asProportions
+			weighs = (durations || m.means) && cc.given.Reopen != nil && cc.times.level != Replay && !cc.given.asProportions
 		} else {
-			isPlainBytes := in.given.tried.name != name && !m.means && m.unit == 1 && every(t.column(column)[1:], isPlain)
+			isPlainBytes := cc.given.tried.name != name && !m.means && m.unit == 1 && every(t.column(column)[1:], isPlain)
 			weighs = isMeasure && m.role == bytesRole && !isPlainBytes
 		}
-		if weighs && in.weigher != nil { // A pass has one weigher, and the durations are what decides the load.
+		if weighs && cc.weigher != nil { // A pass has one weigher, and the durations are what decides the load.
 			c.Bytes = noColumn
 		} else if weighs {
-			in.weigher = &weigher{measure: m, perAmount: in.given.perAmount}
-			in.weigher.role = selected
+			cc.weigher = &weigher{measure: m, perAmount: cc.given.perAmount}
+			cc.weigher.role = selected
 			*c.field(selected), c.measure = "", name
 		}
 	}
-	if in.findsMean() { // The next pass gives the answer, and makes the remarks.
-		in.log.say = nil
+	if cc.findsMean() { // The next pass gives the answer, and makes the remarks.
+		cc.log.say = nil
 	}
 	return durations
 }
 
 // findsMean reports whether this pass over the input only finds the mean of the measure that is the count.
-func (in *collector) findsMean() bool {
-	return in.weigher != nil && in.weigher.role == countRole && in.given.perAmount == 0
+func (cc *columnChooser) findsMean() bool {
+	return cc.weigher != nil && cc.weigher.role == countRole && cc.given.perAmount == 0
 }
 
 // loadWeighted reads the input again, after a pass that has found the mean.
 func (in *collector) loadWeighted(keys *keytable.Table) (*Input, error) {
 	o := in.given
 	// The rows of a table such as hour,key,total_ms do not say how many records there are, and so give only proportions.
-	isTrace := !in.reading.doubted && !in.hasRowPerKey(keys) && !isRegular(keys) && !totalName.MatchString(spaced(in.weigher.name))
-	o.asProportions = !in.counts.present && !isTrace || in.weigher.total == 0
+	isTrace := !in.columns.reading.doubted && !in.hasRowPerKey(keys) && !isRegular(keys) && !totalName.MatchString(spaced(in.columns.weigher.name))
+	o.asProportions = !in.counts.present && !isTrace || in.columns.weigher.total == 0
 	if !o.asProportions {
-		o.perAmount = float64(in.counts.records) / in.weigher.total
+		o.perAmount = float64(in.counts.records) / in.columns.weigher.total
 	}
 	return loadAgain(in.log.name, o)
 }
@@ -258,7 +258,7 @@ func (in *collector) loadWeighted(keys *keytable.Table) (*Input, error) {
 // noteDurations adds the finding that keeps remedies which count records out of the answer.
 func (in *collector) noteDurations() {
 	f := finding.Finding{Code: finding.CountedDurations}
-	if in.weigher != nil && !in.counts.present {
+	if in.columns.weigher != nil && !in.counts.present {
 		f.Count = in.rows
 	}
 	in.log.warn(f)

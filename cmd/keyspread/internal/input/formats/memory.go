@@ -184,11 +184,11 @@ func (l limitedReader) Read(p []byte) (int, error) {
 // checkMemory checks the size of a trace in formats that decompress their own data. It is called
 // with the approximate size of each row or batch.
 func (in *collector) checkMemory(bytes int) error {
-	if in.Times != Replay {
+	if in.times.level != Replay {
 		return nil
 	}
 	if err := in.given.Memory.check(rowBytes + bytes); err != nil {
-		in.fatal = fmt.Errorf("%s: %w", in.log.name, err)
+		in.fail(err)
 	}
 	return in.fatal
 }

@@ -68,7 +68,7 @@ func outcome(r io.Reader, size int, o Options) string {
 	err = in.run(src, f)
 	keys := in.counter.Table()
 	in.addWarnings()
-	fmt.Fprintln(&b, err, in.origin.layout, in.rows, in.log.findings, in.trace, in.timeline.Records, in.timeline.Bytes, content(keys))
+	fmt.Fprintln(&b, err, in.origin.layout, in.rows, in.log.findings, in.times.trace, in.times.timeline.Records, in.times.timeline.Bytes, content(keys))
 	return b.String()
 }
 

@@ -80,7 +80,7 @@ func readParquetFile(file io.ReaderAt, size int64, in *collector) (err error) {
 		readErr.Name = in.log.name
 		return readErr
 	}
-	in.reportFormat()
+	in.columns.reportFormat()
 	// Deferred calls run in reverse order: the decoders are told to stop, and are then awaited.
 	var decoders sync.WaitGroup
 	defer decoders.Wait()
@@ -137,13 +137,13 @@ type parquetBatch struct {
 func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 	columns := slices.Concat(root.Columns(), nestedColumns(root))
 	sample := p.sample(columns)
-	p.in.Columns = p.in.Columns.resolve(sample.first())
-	parts := sample.addParts(p.in.Columns)
+	p.in.columns.selected = p.in.columns.selected.resolve(sample.first())
+	parts := sample.addParts(p.in.columns.selected)
 	header := sample.first()
-	p.in.ignoreStalePartitions(header)
-	p.in.settleKey(sample)
-	p.in.infer(sample)
-	index, readErr := p.in.Columns.index(header, p.in.timeline != nil)
+	p.in.columns.ignoreStalePartitions(header)
+	p.in.columns.settleKey(sample)
+	p.in.columns.infer(sample)
+	index, readErr := p.in.columns.selected.index(header, p.in.times.timeline != nil)
 	if readErr != nil {
 		return readErr
 	}
@@ -153,10 +153,10 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 	}
 	for _, r := range roleOrder {
 		positions := []int{index[r]}
-		if parts := p.in.Columns.keyParts(header); r == keyRole && parts != nil {
+		if parts := p.in.columns.selected.keyParts(header); r == keyRole && parts != nil {
 			positions, p.keyFields = parts, len(parts)
-		} else if r == countRole && p.in.reading.summed {
-			positions = p.in.Columns.countParts(header)
+		} else if r == countRole && p.in.columns.reading.summed {
+			positions = p.in.columns.selected.countParts(header)
 		} else if index[r] < 0 {
 			continue
 		}
@@ -172,7 +172,7 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 			p.used = append(p.used, column)
 		}
 	}
-	p.in.origin.header, p.in.origin.layout = true, "parquet: "+p.in.describe(index, header)
+	p.in.origin.header, p.in.origin.layout = true, "parquet: "+p.in.columns.describe(index, header)
 	p.in.integers = p.used[0].integer()
 	return nil
 }
@@ -317,7 +317,7 @@ func (p *parquetReader) start(b *parquetBatch) (work func()) {
 
 func (p *parquetReader) fill(b *parquetBatch, rows int) (err error) {
 	defer recoverParquet(p.in.log.name, &err)
-	b.reset(p.in.reading.weighting, p.in.dayAndMonth.order)
+	b.reset(p.in.columns.reading.weighting, p.in.times.dates.order)
 	for range rows {
 		b.newRow()
 	}

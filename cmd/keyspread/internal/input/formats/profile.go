@@ -117,7 +117,7 @@ func readProfile(src *source, in *collector) error {
 			Fix: "recreate it with keyspread merge; " + bareKeysFix,
 		}
 	}
-	if in.Times == Replay {
+	if in.times.level == Replay {
 		return errNotTrace(in.log.name)
 	}
 	p, f, err := profile.Decode(text, in.given.Memory.forCounts())
@@ -125,7 +125,7 @@ func readProfile(src *source, in *collector) error {
 		return damagedProfile(in.log.name, text, err)
 	}
 	in.origin.layout = "a profile of " + units.Plural(f.Keys, "key")
-	in.reportFormat()
+	in.columns.reportFormat()
 	return in.addProfile(p)
 }
 
@@ -154,11 +154,11 @@ func (in *collector) addProfile(p *profile.Profile) error {
 		in.totals[t.Partition] = &t
 	}
 	in.facts.sources = p.Sources
-	if in.timeline == nil || p.Timeline == nil {
+	if in.times.timeline == nil || p.Timeline == nil {
 		return nil
 	}
 	// The timeline refers to keys by index, and the encoding or the memory limit may have changed the indexes.
-	in.timeline = p.Timeline.Renumber(func(i int) int {
+	in.times.timeline = p.Timeline.Renumber(func(i int) int {
 		if key, err := in.keys.encode(nil, keys.Key(i)); err == nil {
 			return in.counter.Index(key)
 		}

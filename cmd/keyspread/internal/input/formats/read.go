@@ -216,14 +216,14 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 			e.format = f.name
 		}
 	}()
-	statedKey := in.Columns.Key
+	statedKey := in.columns.selected.Key
 	if err := in.run(src, f); in.otherOrder {
 		return in.loadInOtherOrder()
 	} else if err != nil {
 		return nil, err
 	}
 	input := &Input{Name: in.log.name, Format: f.name, Rows: in.rows, Scan: in.facts.scan, Topic: in.given.Stated.Topic()}
-	input.KeyedBy = in.keyedBy(statedKey)
+	input.KeyedBy = in.columns.keyedBy(statedKey, &in.facts)
 	input.KeyConfirmed = f.name == topicFormat.name && in.keys.derived != nil && !in.keys.derived.differs
 	if in.keys.derived != nil && in.keys.derived.Field() == "" {
 		input.Template = in.keys.derived.Template
@@ -240,10 +240,10 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 		if input.Traffic, err = in.finish(); err != nil {
 			return nil, err
 		}
-		if in.findsMean() {
+		if in.columns.findsMean() {
 			return in.loadWeighted(in.listedKeys(input.Traffic.Keys))
 		}
-		input.unused, input.given = in.measures, in.given
+		input.unused, input.given = in.columns.measures, in.given
 		in, input.Traffic = in.settleTime(input.Traffic)
 		input.Rows, input.otherTimes = in.rows, in.otherTimes
 		if err = in.resolve(input); err != nil {
@@ -303,11 +303,11 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 	}
 	o.Columns = o.columnsFor(key)
 	in := newCollector(src.name, given)
-	in.Columns, in.keys.part = o.Columns, keyPart
+	in.columns.selected, in.keys.part = o.Columns, keyPart
 	if key != nil && (isTopic || key.Field() == "") {
-		in.derive(key)
+		in.columns.derive(key)
 	}
-	in.onSample = use
+	in.onSample, in.columns.forSamples = use, use != nil
 	// The caller of Samples tries the key encodings itself, so it needs the text of the keys.
 	if use != nil {
 		in.keys.keepText()

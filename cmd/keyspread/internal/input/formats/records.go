@@ -45,8 +45,8 @@ func (Records) Close() error { return nil }
 var topicFormat = format{name: "topic", title: "a Kafka topic", read: readRecords, hasPartitions: true}
 
 func readRecords(src *source, in *collector) error {
-	if in.timeline != nil {
-		in.timeline.Fine = true
+	if in.times.timeline != nil {
+		in.times.timeline.Fine = true
 	}
 	in.facts.serialized = in.keys.derived == nil // Any other key still needs an encoding.
 	var total int64
@@ -54,7 +54,7 @@ func readRecords(src *source, in *collector) error {
 	var buffer []byte
 	scan, err := src.r.(Records)(func(r *Record) error {
 		total += r.Weight
-		if in.Times == Replay && r.Time.IsZero() {
+		if in.times.level == Replay && r.Time.IsZero() {
 			return nil // The scan has a warning about these records.
 		}
 		next := row{
@@ -75,7 +75,7 @@ func readRecords(src *source, in *collector) error {
 		case readErr != nil:
 			readErr.Text = quote(key)
 			return readErr
-		case in.Times == Replay:
+		case in.times.level == Replay:
 			return in.checkMemory(len(key))
 		}
 		return in.fatal

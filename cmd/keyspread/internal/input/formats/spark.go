@@ -52,7 +52,7 @@ func readSpark(src *source, in *collector) error {
 	if err != nil {
 		return err
 	}
-	if in.Times == Replay {
+	if in.times.level == Replay {
 		return errNotTrace(in.log.name)
 	}
 	var s sparkSummary

@@ -110,8 +110,8 @@ func (o *Options) reopenable(r io.Reader) io.Reader {
 
 // mayReadAgain reports whether the columns of a table leave a question that only another pass can answer.
 func (in *collector) mayReadAgain() bool {
-	return in.origin.format == Parquet || in.measures != nil || in.weigher != nil || len(in.timeColumns) > 1 || in.dayAndMonth.guessed ||
-		in.canIgnoreTimes() && in.timeline != nil && len(in.timeline.Records) > 0
+	return in.origin.format == Parquet || in.columns.measures != nil || in.columns.weigher != nil || len(in.times.candidates) > 1 || in.times.dates.guessed ||
+		in.canIgnoreTimes() && in.times.timeline != nil && len(in.times.timeline.Records) > 0
 }
 
 // restarted returns the options for a pass that replaces this one, and that does not repeat its remarks.

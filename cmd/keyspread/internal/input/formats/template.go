@@ -6,14 +6,12 @@ import (
 	"math/bits"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/traffic/keytemplate"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/keytable"
 )
 
@@ -99,86 +97,6 @@ type keyValues struct {
 	id uint64 // of a record in a topic, where the order of reading varies; 0 in a file
 }
 
-// derive makes a template the key. It must be called before the first row.
-func (in *collector) derive(t *keytemplate.Template) {
-	in.keys.derived = &derivedKey{Template: t, timeField: -1, labels: traffic.NewCounter()}
-	joined, err := keytemplate.Parse(strings.Join(t.Fields(), "+"))
-	in.keys.derived.onlyJoins = err == nil && t.Equal(joined)
-	if t.Bucket() > 0 || in.keys.derived.namedBucket() > 0 {
-		in.keepTimes()
-	}
-}
-
-// keepTimes keeps the times even if the caller has not asked for them, because the key changes with time.
-func (in *collector) keepTimes() {
-	in.Times = max(in.Times, Buckets)
-	in.timeline = new(traffic.Timeline)
-	in.trace = traffic.Trace{}
-}
-
-// settleKey decides what the key means for a table with a header.
-func (in *collector) settleKey(t table) {
-	c, header := &in.Columns, t.first()
-	c.sample = &t
-	in.guessDateOrder(t)
-	column := findColumn(header, c.Key)
-	switch {
-	case c.template != nil && column >= 0: // A column is named a+b.
-		c.template, in.keys.derived = nil, nil
-	case in.keys.derived != nil && len(in.keys.derived.Fields()) == 0 && len(t.rows) > 1 && t.hasHeader() && t.findKey(*c) < 0:
-		c.Key = c.likely(header, keyRole) // Every reader needs a key column, although {random%16} ignores its text.
-	case in.keys.derived == nil && c.Key != "" && column >= 0 && t.hasClearTimes(column):
-		// As the field of a template, the column can be the time as well.
-		if whole, err := keytemplate.Parse("{" + c.Key + "}"); err == nil {
-			c.Key, c.template = whole.String(), whole
-			in.derive(whole)
-		}
-	}
-}
-
-// keyedBy returns [Input.KeyedBy] after reading. The argument is Columns.Key before any column was inferred.
-func (in *collector) keyedBy(stated string) string {
-	name := in.Columns.Key
-	if in.given.Redacted {
-		name = stated
-	}
-	couldBeKey := func(column string) bool {
-		r, _ := in.Columns.role(column)
-		return r == unused || r == tenantRole
-	}
-	switch {
-	case in.keys.part != nil:
-		return in.keys.part.name
-	case in.keys.derived != nil:
-		return cmp.Or(in.keys.derived.Field(), in.keys.derived.String())
-	case in.facts.scan != nil:
-		return in.facts.scan.KeyField
-	case in.facts.sources != nil && !in.given.Redacted:
-		var saved []string
-		for _, source := range in.facts.sources {
-			saved = append(saved, source.KeyedBy)
-		}
-		slices.Sort(saved)
-		return strings.Join(words.NonEmpty(slices.Compact(saved)), " or ")
-	case columnNumber(name) > 0:
-		return "column " + name
-	case in.Columns.Key == "" && findName(in.fieldNames, keyColumn) >= 0 && slices.ContainsFunc(in.fieldNames, couldBeKey):
-		return "column " + keyColumn
-	}
-	return name
-}
-
-// findTimeField notes whether the key contains the time column.
-func (in *collector) findTimeField(header []string) {
-	c := in.Columns
-	for i, column := range c.keyParts(header) {
-		if r, rank := c.role(header[column]); r == timeRole && rank == c.timeRank(header) && c.template.Contains(c.keyFields()[i]) {
-			in.keys.derived.timeField = i
-			in.keepTimes()
-		}
-	}
-}
-
 // fieldsOf returns the place for the n fields of a row's key. A reader reads each field as if it were the whole key.
 func (b *batch) fieldsOf(row, n int) [][]byte {
 	end := (row + 1) * n
@@ -210,7 +128,7 @@ func (in *collector) countDerived(r *row, key []byte, hint traffic.Hint, at int6
 	if r.values.Time.IsZero() {
 		d.untimed++
 	}
-	if (r.counted || in.reading.doubted) && (!d.onlyJoins || d.timeField >= 0) {
+	if (r.counted || in.columns.reading.doubted) && (!d.onlyJoins || d.timeField >= 0) {
 		d.labels.Shrink(in.given.Memory.ForKeys() / 2) // The keys and the trace leave no room for a third full share.
 		_ = d.labels.Add(r.rawKey(), r.records, 0, "") // The same records have fitted the counter of the keys.
 	}
@@ -278,7 +196,7 @@ func (in *collector) checkTemplate(f format) error {
 func (in *collector) checkBucket() error {
 	d := in.keys.derived
 	// The hours 0 to 23 would pass for seconds, and a whole day would then fit into one window.
-	if d != nil && d.timeField >= 0 && d.namedBucket() > 0 && in.period() == 0 {
+	if d != nil && d.timeField >= 0 && d.namedBucket() > 0 && in.times.period() == 0 {
 		return &ReadError{
 			Name: in.log.name, Problem: fmt.Sprintf("the times in %s are not whole minutes", quote(d.Fields()[d.timeField])),
 			Fix: "export each period with its date, as in 2026-03-01T07:00:00Z",
@@ -289,12 +207,12 @@ func (in *collector) checkBucket() error {
 	}
 	if int64(d.untimed) == in.rows {
 		fix := "the only field is key, so export the records with their times"
-		if in.fieldNames != nil {
-			fix = "the fields are " + quoteList(in.fieldNames, shownColumns) + "; if one is the time, add --columns time=NAME"
+		if in.columns.fieldNames != nil {
+			fix = "the fields are " + quoteList(in.columns.fieldNames, shownColumns) + "; if one is the time, add --columns time=NAME"
 		}
 		return &ReadError{Name: in.log.name, Problem: fmt.Sprintf("the key %s needs the field time, which is missing", d), Fix: fix}
 	}
-	if period := time.Duration(in.period()) * time.Second; in.counts.present && period > 0 && d.Bucket()%period != 0 {
+	if period := time.Duration(in.times.period()) * time.Second; in.counts.present && period > 0 && d.Bucket()%period != 0 {
 		length := units.Duration(period)
 		return &ReadError{
 			Name: in.log.name, Problem: fmt.Sprintf("the buckets of the key %s divide the periods of %s that are counted", d, length),
@@ -311,8 +229,8 @@ func (in *collector) keyBucket() time.Duration {
 	switch {
 	case d == nil:
 		return savedBucket(in.facts.sources)
-	case d.timeField >= 0 && in.timeline != nil:
-		return time.Duration(max(1, in.period())) * time.Second // All steps below a minute are judged alike.
+	case d.timeField >= 0 && in.times.timeline != nil:
+		return time.Duration(max(1, in.times.period())) * time.Second // All steps below a minute are judged alike.
 	}
 	return cmp.Or(d.Bucket(), d.namedBucket())
 }

@@ -14,68 +14,46 @@ import (
 
 const rowBytes = 32 // the size of a traffic.Row
 
-// noteTime adds a row to the timeline, and to the trace at a time in nanoseconds.
-func (in *collector) noteTime(key int, at int64, r *row) {
-	if in.timeColumns != nil {
-		in.keyTimes.add(key, r.at.second)
-	}
-	in.dayAndMonth.add(r.at)
-	if r.counted || r.values != nil {
-		// Euclid's algorithm finds the period by which the table was grouped: if all times are multiples of 3,600, the
-		// rows are hours. See period.
-		for rest := r.at.second; rest != 0; {
-			in.timeStep, rest = rest, in.timeStep%rest
-		}
-	}
-	// A trace grows with the records, and the timeline does not. The trace gets as much memory as the keys.
-	if in.given.Memory != nil && int64(len(in.trace))*rowBytes > in.given.Memory.ForKeys() {
-		in.dropTrace()
-	}
-	if err := in.timeline.AddKey(r.at.second, key, r.records, r.bytes); err != nil {
-		in.fatal = fmt.Errorf("%s: %w", in.log.name, err)
-	}
-	if in.trace != nil {
-		tenant := in.counter.TenantIndex(r.tenant)
-		if len(in.trace) == cap(in.trace) && in.given.Memory.ForKeys() > 4*int64(len(in.trace))*rowBytes { // append grows by only a quarter.
-			in.trace = slices.Grow(in.trace, len(in.trace))
-		}
-		in.trace = append(in.trace, traffic.Row{Time: at, Key: int32(key), Tenant: tenant, Records: r.records, Bytes: r.bytes})
-	}
+// A timeKeeper keeps the times of the rows, and knows which column they come from.
+type timeKeeper struct {
+	log    *remarks
+	memory *MemoryLimit
+	stated *Columns // the user's, for the flags in messages
+	level  Times    // Options.Times, or more if the key changes with time
+
+	candidates []timeCandidate // nil unless the time is inferred
+	chosen     int             // the one that is read
+
+	timeline  *traffic.Timeline // nil with NoTimes
+	trace     traffic.Trace     // nil unless rows are kept
+	lostTrace bool              // it has exceeded the memory limit
+
+	step      int64 // greatest common divisor of the times, in seconds
+	unixTimes bool  // an unambiguous time has been read; see check
+	byKey     keyTimes
+	dates     dateColumn
 }
 
-// dropTrace gives up a trace that is optional.
-func (in *collector) dropTrace() {
-	if in.Times == Replay {
-		return
+func newTimeKeeper(o *Options, log *remarks) timeKeeper {
+	tk := timeKeeper{log: log, memory: o.Memory, stated: &o.Columns, level: o.Times, dates: dateColumn{stated: o.dateOrder}}
+	if o.Times >= Buckets {
+		tk.timeline = new(traffic.Timeline)
 	}
-	if len(in.trace) > 0 {
-		in.log.note(in.log.name + ": the trace does not fit in --memory; keeping only the hot keys of each time window")
-		if in.lostTrace = in.Times == Rows; in.lostTrace { // A profile has a limit on its buckets.
-			in.refineTimeline()
-		}
+	if o.Times >= Rows {
+		tk.trace = traffic.Trace{}
+		// Counts by minute, and a trace that is too large to keep, should keep their minutes for up to a week. A profile has wider
+		// buckets, so that merging the parts of an input gives the same profile as reading all of it.
+		tk.timeline.Fine = o.Times == Rows
 	}
-	in.trace = nil
-}
-
-// mostBuckets lets a month keep buckets of 15 s. Narrower ones would have too few records to show their hot keys.
-const mostBuckets = 200_000
-
-// refineTimeline counts the trace again in as many buckets as its memory holds. A window slides over a trace, but only from
-// bucket to bucket over a timeline, so buckets of a minute could cut a burst in two, and halve its load.
-func (in *collector) refineTimeline() {
-	const fewest = 6000 // A day keeps buckets of 15 s.
-	in.timeline = &traffic.Timeline{Fine: in.timeline.Fine, MaxBuckets: int(min(max(fewest, in.given.Memory.ForKeys()/traffic.BucketBytes), mostBuckets))}
-	for _, r := range in.trace { // The first timeline has taken the same times without an error.
-		_ = in.timeline.AddKey(time.Unix(0, r.Time).Unix(), int(r.Key), r.Records, r.Bytes)
-	}
+	return tk
 }
 
 // checkResolution returns an error if the buckets that have replaced a trace are too wide to show its busiest window.
 func (in *collector) checkResolution(keys *keytable.Table) error {
 	const bucketsPerWindow = 4 // A burst as long as the window then loses at most an eighth.
-	t := in.timeline
+	t := in.times.timeline
 	widest := max(1, int64(cmp.Or(in.given.Windows.Window, time.Minute)/time.Second)/bucketsPerWindow)
-	if !in.lostTrace || t.Width <= widest || in.counts.present && t.Width <= in.period() {
+	if !in.times.lostTrace || t.Width <= widest || in.counts.present && t.Width <= in.times.period() {
 		return nil
 	}
 	// Either the whole trace must fit with all its keys, or enough buckets.
@@ -91,4 +69,133 @@ func (in *collector) checkResolution(keys *keytable.Table) error {
 	return fmt.Errorf("%s: cannot find the busiest window from %s to %s, because %w, or export a shorter period", in.log.name,
 		t.Start(0).Format(time.DateOnly), t.Start(len(t.Records)-1).Format(time.DateOnly),
 		in.given.Memory.Fits(int64(margin*max(1, factor)*float64(in.given.Memory.bytes))))
+}
+
+// keepAll keeps the times even if the caller has not asked for them, because the key changes with time.
+func (tk *timeKeeper) keepAll() {
+	tk.level = max(tk.level, Buckets)
+	tk.timeline = new(traffic.Timeline)
+	tk.trace = traffic.Trace{}
+}
+
+// check rejects a number such as 20240101 (a date or a Unix time?) unless an earlier row had
+// an unambiguous time.
+func (tk *timeKeeper) check(m timestamp) *ReadError {
+	// As Unix seconds, 20240101 is in August 1970, and the next day would be one second later. The rate would then be
+	// 86,400 times too high.
+	if m.ambiguous && !tk.unixTimes {
+		return &ReadError{
+			Field: timeColumn, Problem: "this could be a date or a Unix time",
+			Fix: "write a date as 2024-01-31T12:00:00Z or 20240131120000, and Unix seconds with a decimal point",
+		}
+	}
+	tk.unixTimes = tk.unixTimes || m.known
+	return nil
+}
+
+// add adds a row to the timeline, and to the trace at a time in nanoseconds. The counter numbers the tenants.
+func (tk *timeKeeper) add(key int, at int64, r *row, counter *traffic.Counter) error {
+	if tk.candidates != nil {
+		tk.byKey.add(key, r.at.second)
+	}
+	tk.dates.add(r.at)
+	if r.counted || r.values != nil {
+		// Euclid's algorithm finds the period by which the table was grouped: if all times are multiples of 3,600, the
+		// rows are hours. See period.
+		for rest := r.at.second; rest != 0; {
+			tk.step, rest = rest, tk.step%rest
+		}
+	}
+	// A trace grows with the records, and the timeline does not. The trace gets as much memory as the keys.
+	if tk.memory != nil && int64(len(tk.trace))*rowBytes > tk.memory.ForKeys() {
+		tk.dropTrace()
+	}
+	err := tk.timeline.AddKey(r.at.second, key, r.records, r.bytes)
+	if tk.trace != nil {
+		tenant := counter.TenantIndex(r.tenant)
+		if len(tk.trace) == cap(tk.trace) && tk.memory.ForKeys() > 4*int64(len(tk.trace))*rowBytes { // append grows by only a quarter.
+			tk.trace = slices.Grow(tk.trace, len(tk.trace))
+		}
+		tk.trace = append(tk.trace, traffic.Row{Time: at, Key: int32(key), Tenant: tenant, Records: r.records, Bytes: r.bytes})
+	}
+	return err
+}
+
+// dropTrace gives up a trace that is optional.
+func (tk *timeKeeper) dropTrace() {
+	if tk.level == Replay {
+		return
+	}
+	if len(tk.trace) > 0 {
+		tk.log.note(tk.log.name + ": the trace does not fit in --memory; keeping only the hot keys of each time window")
+		if tk.lostTrace = tk.level == Rows; tk.lostTrace { // A profile has a limit on its buckets.
+			tk.refineTimeline()
+		}
+	}
+	tk.trace = nil
+}
+
+// mostBuckets lets a month keep buckets of 15 s. Narrower ones would have too few records to show their hot keys.
+const mostBuckets = 200_000
+
+// refineTimeline counts the trace again in as many buckets as its memory holds. A window slides over a trace, but only from
+// bucket to bucket over a timeline, so buckets of a minute could cut a burst in two, and halve its load.
+func (tk *timeKeeper) refineTimeline() {
+	const fewest = 6000 // A day keeps buckets of 15 s.
+	tk.timeline = &traffic.Timeline{Fine: tk.timeline.Fine, MaxBuckets: int(min(max(fewest, tk.memory.ForKeys()/traffic.BucketBytes), mostBuckets))}
+	for _, r := range tk.trace { // The first timeline has taken the same times without an error.
+		_ = tk.timeline.AddKey(time.Unix(0, r.Time).Unix(), int(r.Key), r.Records, r.Bytes)
+	}
+}
+
+// period returns the longest usual period that divides all times, in seconds: a day, an hour, 15 minutes, 5 minutes or
+// a minute. Otherwise it returns 0.
+func (tk *timeKeeper) period() int64 {
+	for _, width := range []int64{secondsPerDay, 3600, 900, 300, 60} {
+		if tk.step%width == 0 {
+			return width
+		}
+	}
+	return 0
+}
+
+// report tells the user which column is the time, and which of the candidates are not.
+func (tk *timeKeeper) report(chosen string, candidates []timeCandidate) {
+	var others []string
+	for _, c := range candidates {
+		if c.selector != chosen {
+			others = append(others, c.selector)
+		}
+	}
+	text := fmt.Sprintf("%s: using the column %s as the time", tk.log.name, quote(chosen))
+	if others == nil {
+		tk.log.note(text + "; to ignore it, use " + tk.flag(noColumn))
+		return
+	}
+	tk.log.note(fmt.Sprintf("%s, and not %s; select another as in %s", text, quoteList(others, shownColumns), tk.flag(others[0])))
+}
+
+// flag returns the user's --columns with the given time.
+func (tk *timeKeeper) flag(selector string) string {
+	c := *tk.stated
+	c.Key, c.Tenant = "", "" // These have their own flags, which stay as they are.
+	c.Time = selector
+	return c.flags()
+}
+
+// keyTimes watches whether each key has only one time, as it has with a date of birth.
+type keyTimes struct {
+	first  []int64 // by key, in Unix seconds; 0 before the key's first time
+	varies bool
+}
+
+func (k *keyTimes) add(key int, second int64) {
+	if k.varies || key < 0 {
+		return
+	}
+	k.first = append(k.first, make([]int64, max(0, key+1-len(k.first)))...)
+	k.first[key] = cmp.Or(k.first[key], second)
+	if k.first[key] != second {
+		*k = keyTimes{varies: true}
+	}
 }

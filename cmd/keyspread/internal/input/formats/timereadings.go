@@ -16,23 +16,6 @@ import (
 // This file reads a table with each candidate as its time. Unless one of those readings can be trusted, the table without
 // times is a reading too, and is the one that gives the answer. If the readings disagree, a blocker asks the user to choose.
 
-// keyTimes watches whether each key has only one time, as it has with a date of birth.
-type keyTimes struct {
-	first  []int64 // by key, in Unix seconds; 0 before the key's first time
-	varies bool
-}
-
-func (k *keyTimes) add(key int, second int64) {
-	if k.varies || key < 0 {
-		return
-	}
-	k.first = append(k.first, make([]int64, max(0, key+1-len(k.first)))...)
-	k.first[key] = cmp.Or(k.first[key], second)
-	if k.first[key] != second {
-		*k = keyTimes{varies: true}
-	}
-}
-
 // A timeReading is a whole table with one candidate as its time.
 type timeReading struct {
 	*collector
@@ -54,7 +37,7 @@ const (
 // judgeTime adds what only the whole table shows about the candidate that has been read. It reports false if that
 // column is no time at all.
 func (in *collector) judgeTime(t *traffic.Traffic) (_ *timeReading, possible bool) {
-	r := &timeReading{collector: in, timeCandidate: in.timeColumns[in.timeColumn], traffic: t}
+	r := &timeReading{collector: in, timeCandidate: in.times.candidates[in.times.chosen], traffic: t}
 	if t.Timeline == nil {
 		return r, false
 	}
@@ -62,12 +45,12 @@ func (in *collector) judgeTime(t *traffic.Traffic) (_ *timeReading, possible boo
 	r.span, timed = centralSpan(t.Timeline)
 	hasGaps := !in.counts.negligible(in.counts.records - timed)
 	// Nothing but traffic is counted by the hour or the minute, for however long.
-	isSeries := in.counts.present && in.period() > 0 && !r.dates
+	isSeries := in.counts.present && in.times.period() > 0 && !r.dates
 	isLong := r.span > longestSpan && !isSeries
 	isOddTrace := !in.counts.present && (r.span < shortestSpan || r.shuffled && r.span > shuffledSpan)
 	// A key that contains the time has one time by its nature.
 	isInKey := in.keys.derived != nil && in.keys.derived.timeField >= 0 || in.needsTimes()
-	describesKey := !in.keyTimes.varies && !isInKey || in.hasOnlyTotals(t.Keys)
+	describesKey := !in.times.byKey.varies && !isInKey || in.hasOnlyTotals(t.Keys)
 	// In a trace, the lines of one order can really share a moment, so the column is then only in doubt.
 	r.doubtful = r.doubtful || hasGaps || isLong || isOddTrace || describesKey && !in.hasRowPerKey(t.Keys)
 	isConstant := len(t.Timeline.Records) == 1 && (t.Trace == nil || t.Trace[0].Time == t.Trace[len(t.Trace)-1].Time)
@@ -95,7 +78,7 @@ func (in *collector) loadWithoutTimes(fault *ReadError) (*Input, error) {
 	}
 	f := finding.Finding{
 		Code: UnreadableTimes, Severity: finding.Blocker, Subject: in.log.name, Count: int64(fault.Line),
-		Description: fault.Problem, Without: in.timeFlag(noColumn),
+		Description: fault.Problem, Without: in.times.flag(noColumn),
 	}
 	input.Findings = append(input.Findings, f)
 	input.Traffic.Findings = append(input.Traffic.Findings, f)
@@ -104,12 +87,12 @@ func (in *collector) loadWithoutTimes(fault *ReadError) (*Input, error) {
 
 // hasDateOfEachKey reports whether the column that is tried as the time has only one day for each key, and so will not be used.
 func (in *collector) hasDateOfEachKey() bool {
-	return in.timeColumns != nil && in.timeColumns[in.timeColumn].dates && !in.keyTimes.varies && !in.needsTimes()
+	return in.times.candidates != nil && in.times.candidates[in.times.chosen].dates && !in.times.byKey.varies && !in.needsTimes()
 }
 
 // needsTimes reports whether the table has no reading without times.
 func (in *collector) needsTimes() bool {
-	return in.Times == Replay || in.unlisted > 0 || in.keys.derived != nil && in.keys.derived.Bucket() > 0
+	return in.times.level == Replay || in.unlisted > 0 || in.keys.derived != nil && in.keys.derived.Bucket() > 0
 }
 
 // centralSpan returns the seconds that a timeline covers without the stray records at its ends, and all its records.
@@ -131,7 +114,7 @@ func centralSpan(t *traffic.Timeline) (seconds, total int64) {
 // settleTime compares the readings of a table, of which in has made the first. It returns the reading that gives the
 // answer.
 func (in *collector) settleTime(t *traffic.Traffic) (*collector, *traffic.Traffic) {
-	if in.timeColumns == nil || in.timeline == nil {
+	if in.times.candidates == nil || in.times.timeline == nil {
 		return in, t
 	}
 	best, possible := in.judgeTime(t)
@@ -141,8 +124,8 @@ func (in *collector) settleTime(t *traffic.Traffic) (*collector, *traffic.Traffi
 	}
 	var others []*traffic.Traffic
 	agree := true
-	for i := 1; i < len(in.timeColumns); i++ {
-		candidate := in.timeColumns[i]
+	for i := 1; i < len(in.times.candidates); i++ {
+		candidate := in.times.candidates[i]
 		isOutranked := candidate.minor && rivals != nil && !best.doubtful && !best.minor
 		if isOutranked || in.hasOnlyTotals(t.Keys) && !in.needsTimes() {
 			break
@@ -187,14 +170,14 @@ func (in *collector) reread(candidate int) (_ *timeReading, possible bool) {
 	}
 	defer file.Close()
 	o.Note, o.Progress = nil, nil
-	o.Times = in.Times
+	o.Times = in.times.level
 	src := newSource(file, in.log.name, bufferSize)
 	again, f, err := begin(src, in.log.name, o, nil)
 	if err != nil {
 		return nil, false
 	}
-	again.timeColumn = candidate
-	if again.run(src, f) != nil || again.timeColumns == nil {
+	again.times.chosen = candidate
+	if again.run(src, f) != nil || again.times.candidates == nil {
 		return nil, false
 	}
 	t, err := again.finish()
@@ -211,11 +194,11 @@ func (r *timeReading) conclude(rivals []timeCandidate, agree bool) {
 	switch t := r.traffic; {
 	case isRival && !r.doubtful || r.needsTimes():
 		agree = agree && !r.doubtful
-		r.reportTime(r.selector, r.timeColumns)
+		r.times.report(r.selector, r.times.candidates)
 	default:
 		timed := *r
 		timed.traffic = r.keysAndTimes()
-		r.timeline, r.trace, r.peak = nil, nil, placement.Peak{}
+		r.times.timeline, r.times.trace, r.peak = nil, nil, placement.Peak{}
 		t.Timeline, t.Trace, t.KeyBucket = nil, nil, r.keyBucket()
 		if isRival {
 			agree = agree && timed.agrees(r)
@@ -223,16 +206,16 @@ func (r *timeReading) conclude(rivals []timeCandidate, agree bool) {
 		}
 		if rivals != nil {
 			r.log.note(fmt.Sprintf("%s: the column %s may not be the time, and is not used; if it is the time, use %s",
-				r.log.name, quote(rivals[0].selector), r.timeFlag(rivals[0].selector)))
+				r.log.name, quote(rivals[0].selector), r.times.flag(rivals[0].selector)))
 		}
 	}
 	var flags []string
 	for _, c := range rivals {
-		flags = append(flags, r.timeFlag(c.selector))
+		flags = append(flags, r.times.flag(c.selector))
 	}
 	f := finding.Finding{Code: finding.HiddenBursts, Severity: finding.Blocker, With: strings.Join(flags, " or ")}
 	if !r.needsTimes() {
-		f.Without = r.timeFlag(noColumn)
+		f.Without = r.times.flag(noColumn)
 	}
 	r.otherTimes.question = f
 	if !agree {
@@ -266,7 +249,7 @@ func (r *timeReading) agrees(other *timeReading) bool {
 	}
 	// The times give the peak and mean rates, unless the user has stated the peak. A reading without times gives no rate,
 	// and so no wrong one.
-	givesRates := r.given.Rate == 0 && !r.given.SharesOnly && other.timeline != nil
+	givesRates := r.given.Rate == 0 && !r.given.SharesOnly && other.times.timeline != nil
 	sameRates := alike(r.peak.Rate, other.peak.Rate) && alike(float64(r.span), float64(other.span))
 	return slices.EqualFunc(r.peak.Imbalances, other.peak.Imbalances, alike) && (sameRates || !givesRates)
 }
@@ -298,28 +281,4 @@ func (r *timeReading) measure() (err error) {
 func (r *timeReading) keysAndTimes() *traffic.Traffic {
 	t := r.traffic
 	return &traffic.Traffic{Keys: t.Keys, Trace: t.Trace, Timeline: t.Timeline, KeyBucket: t.KeyBucket}
-}
-
-// reportTime tells the user which column is the time, and which of the candidates are not.
-func (in *collector) reportTime(chosen string, candidates []timeCandidate) {
-	var others []string
-	for _, c := range candidates {
-		if c.selector != chosen {
-			others = append(others, c.selector)
-		}
-	}
-	text := fmt.Sprintf("%s: using the column %s as the time", in.log.name, quote(chosen))
-	if others == nil {
-		in.log.note(text + "; to ignore it, use " + in.timeFlag(noColumn))
-		return
-	}
-	in.log.note(fmt.Sprintf("%s, and not %s; select another as in %s", text, quoteList(others, shownColumns), in.timeFlag(others[0])))
-}
-
-// timeFlag returns the user's --columns with the given time.
-func (in *collector) timeFlag(selector string) string {
-	c := in.given.Columns
-	c.Key, c.Tenant = "", "" // These have their own flags, which stay as they are.
-	c.Time = selector
-	return c.flags()
 }

@@ -209,14 +209,14 @@ func (t table) suspectTime(r reading) (_ timeCandidate, isSuspect bool) {
 }
 
 // inferTime chooses the time column for this reading of a table.
-func (in *collector) inferTime(t table) {
-	c, header := &in.Columns, t.first()
+func (cc *columnChooser) inferTime(t table) {
+	c, header := &cc.selected, t.first()
 	if c.Time != "" || len(t.rows) < 2 {
 		return
 	}
-	list := t.timeCandidates(in.reading, func(column int) string { return in.origin.selectorOf(header, column) })
-	named, isSuspect := t.suspectTime(in.reading)
-	if isSuspect = isSuspect && in.Times != Replay; isSuspect {
+	list := t.timeCandidates(cc.reading, func(column int) string { return cc.origin.selectorOf(header, column) })
+	named, isSuspect := t.suspectTime(cc.reading)
+	if isSuspect = isSuspect && cc.times.level != Replay; isSuspect {
 		list = append(list, named)
 		slices.SortStableFunc(list, func(a, b timeCandidate) int { return cmp.Compare(a.rank(), b.rank()) })
 	}
@@ -228,13 +228,13 @@ func (in *collector) inferTime(t table) {
 				list = append(list, timeCandidate{selector: name})
 			}
 		}
-		if list != nil && in.timeline != nil {
-			in.reportTime(chosen, list)
+		if list != nil && cc.times.timeline != nil {
+			cc.times.report(chosen, list)
 		}
-	case in.timeColumn < len(list):
-		in.timeColumns = list
-		c.Time = list[in.timeColumn].selector
-		if in.origin.format != NDJSON {
+	case cc.times.chosen < len(list):
+		cc.times.candidates = list
+		c.Time = list[cc.times.chosen].selector
+		if cc.origin.format != NDJSON {
 			c.Time = Columns{Time: c.Time}.resolve(header).Time
 		}
 	}

@@ -93,21 +93,6 @@ func parseCompactDate(digits []byte) (time.Time, bool) {
 	return t, err == nil
 }
 
-// checkTime rejects a number such as 20240101 (a date or a Unix time?) unless an earlier row had
-// an unambiguous time.
-func (in *collector) checkTime(m timestamp) *ReadError {
-	// As Unix seconds, 20240101 is in August 1970, and the next day would be one second later. The rate would then be
-	// 86,400 times too high.
-	if m.ambiguous && !in.unixTimes {
-		return &ReadError{
-			Field: timeColumn, Problem: "this could be a date or a Unix time",
-			Fix: "write a date as 2024-01-31T12:00:00Z or 20240131120000, and Unix seconds with a decimal point",
-		}
-	}
-	in.unixTimes = in.unixTimes || m.known
-	return nil
-}
-
 // fromUnix converts a Unix time with the given number of units per second.
 func fromUnix(n, perSecond int64) (timestamp, error) {
 	if perSecond == 1 { // Divisions are slow.

@@ -80,7 +80,7 @@ func (in *collector) resolve(input *Input) error {
 	if err := in.encode(input); err != nil {
 		return err
 	}
-	if in.Columns.Partition == noColumn {
+	if in.columns.selected.Partition == noColumn {
 		t.Observed = nil
 	}
 	if t.Observed != nil {
@@ -155,7 +155,7 @@ func (in *collector) savedFindings() []finding.Finding {
 	return slices.DeleteFunc(profile.Findings(in.facts.sources), func(f finding.Finding) bool {
 		return f.Code == IntegerKeys && in.given.Stated.Encoding != nil ||
 			f.Code == DecoratedKeys && in.given.Stated.keysAreExact() ||
-			f.Code == finding.UnevenNullKeys && in.Columns.Partition == noColumn
+			f.Code == finding.UnevenNullKeys && in.columns.selected.Partition == noColumn
 	})
 }
 
