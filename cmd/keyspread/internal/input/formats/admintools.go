@@ -19,7 +19,7 @@ var getOffsetsFormat = format{
 	title:     "lines of kafka-get-offsets",
 	fields:    "topic, partition, end offset",
 	sniff:     sniffGetOffsets,
-	read:      func(src *source, in *collector) error { return forEachLine(src, in, in.parseGetOffsets) },
+	read:      func(src *source, in *collector) error { return forEachLine(src, in, in.loads.parseGetOffsets) },
 	loadsOnly: true,
 }
 
@@ -65,7 +65,7 @@ func cutGetOffsets(line []byte) (topic, partition, offset []byte) {
 	return topic, partition, offset
 }
 
-func (in *collector) parseGetOffsets(line []byte) *ReadError {
+func (t *loadTable) parseGetOffsets(line []byte) *ReadError {
 	if len(bytes.TrimSpace(line)) == 0 {
 		return nil
 	}
@@ -85,7 +85,7 @@ func (in *collector) parseGetOffsets(line []byte) *ReadError {
 			return readErr.at(line, end)
 		}
 	}
-	return in.addLoad(loadKey{topic: string(topic)}, n, l)
+	return t.add(loadKey{topic: string(topic)}, n, l)
 }
 
 // logDirsFormat is the output of kafka-log-dirs --describe: status lines, then a JSON object with
@@ -151,7 +151,7 @@ func readLogDirs(src *source, in *collector) error {
 	for _, broker := range cluster.Brokers {
 		for _, dir := range broker.LogDirs {
 			for _, r := range dir.Partitions {
-				if err := in.tolerate(in.addReplica(r).onLine(src.name, line+1)); err != nil {
+				if err := in.tolerate(in.loads.addReplica(r).onLine(src.name, line+1)); err != nil {
 					return err
 				}
 			}
@@ -160,7 +160,7 @@ func readLogDirs(src *source, in *collector) error {
 	return nil
 }
 
-func (in *collector) addReplica(r replica) *ReadError {
+func (t *loadTable) addReplica(r replica) *ReadError {
 	name := []byte(r.Partition)
 	// A topic name can contain hyphens too, as in order-events-3.
 	dash := bytes.LastIndexByte(name, '-')
@@ -174,5 +174,5 @@ func (in *collector) addReplica(r replica) *ReadError {
 	case r.Size < 0:
 		return &ReadError{Field: "size", Text: fmt.Sprint(r.Size), Problem: "must not be negative"}
 	}
-	return in.maxLoad(loadKey{topic: r.Partition[:dash]}, n, sizeBytes, r.Size)
+	return t.addLargest(loadKey{topic: r.Partition[:dash]}, n, sizeBytes, r.Size)
 }

@@ -2,7 +2,6 @@ package formats
 
 import (
 	"bytes"
-	"slices"
 
 	"github.com/keyspread/keyspread/bench/traffic"
 )
@@ -24,7 +23,7 @@ type row struct {
 	err     *ReadError // why the row is bad; its position is added when its batch is counted
 	null    bool       // the key is null, and its text is ignored
 	counted bool       // the input gives the number of records
-	isSum   bool       // the row repeats the records of other rows; see [collector.addSum]
+	isSum   bool       // the row repeats the records of other rows; see [rowCounter.addSum]
 	isRest  bool       // the row may sum up the keys that the table does not list
 	isNoKey bool       // and it cannot be a key
 }
@@ -81,9 +80,6 @@ func (t *rowFacts) merge(other *rowFacts) {
 	t.severalTopics = t.severalTopics || other.severalTopics
 	t.noteTopic(other.topic)
 }
-
-// integerKeys reports whether all keys have an integer type.
-func (in *collector) integerKeys() bool { return in.integers && !in.strings && in.keys.derived == nil }
 
 func (t *rowFacts) noteTopic(name []byte) {
 	switch {
@@ -169,15 +165,7 @@ func (b *batch) setField(r *row, column role, text []byte, null bool) (readErr *
 // findKeys builds the keys of a batch and looks them up. It is safe for concurrent use.
 func (in *collector) findKeys(b *batch) {
 	in.keys.build(b)
-	in.find(b)
-}
-
-// find looks up the keys of a batch. It is safe for concurrent use.
-func (in *collector) find(b *batch) {
-	b.hints = slices.Grow(b.hints, len(b.rows))[:len(b.rows)]
-	// All workers search the one shared table, and leave hints that make counting cheap. A table for each worker would
-	// multiply the memory, and the sample under --memory would depend on the number of cores.
-	in.finder.Load().Find(b.hints, func(i int) (key, tenant []byte) { return b.key(i), b.rows[i].tenant })
+	in.counter.find(b)
 }
 
 // addBatch counts the rows of the next batch. It calls locate to add the position to the error of a bad row.
@@ -185,18 +173,18 @@ func (in *collector) addBatch(b *batch, locate func(row int, err *ReadError)) er
 	// With millions of keys, nearly every count is a cache miss. Prefetching for a group of rows lets those misses
 	// overlap. The size of the group affects only the speed.
 	const prefetched = 256
-	in.merge(&b.rowFacts)
+	in.counter.seen.merge(&b.rowFacts)
 	for i := range b.rows {
 		if i%prefetched == 0 {
-			in.counter.Prefetch(b.hints[i:min(i+prefetched, len(b.hints))])
+			in.counter.table.Prefetch(b.hints[i:min(i+prefetched, len(b.hints))])
 		}
 		r := &b.rows[i]
-		in.counts.present = in.counts.present || r.counted
+		in.counter.counts.present = in.counter.counts.present || r.counted
 		readErr := r.err
 		if readErr == nil {
-			readErr = in.add(r, b.key(i), b.hints[i])
+			readErr = in.counter.add(r, b.key(i), b.hints[i])
 		}
-		if readErr == nil && in.fatal == nil {
+		if readErr == nil && in.counter.fatal == nil {
 			continue
 		}
 		if readErr != nil {
@@ -211,6 +199,6 @@ func (in *collector) addBatch(b *batch, locate func(row int, err *ReadError)) er
 			return err
 		}
 	}
-	in.finder.Store(in.counter.Finder())
+	in.counter.finder.Store(in.counter.table.Finder())
 	return nil
 }

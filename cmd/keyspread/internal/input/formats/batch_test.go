@@ -124,7 +124,7 @@ func TestParallelCounting(test *testing.T) {
 			assert.NilError(t, err)
 			assert.NilError(t, in.run(src, format))
 
-			got := in.counter.Table()
+			got := in.counter.table.Table()
 			want, wantSkipped := f.countInOrder(t, rows, o)
 			assert.DeepEqual(t, skipped, wantSkipped)
 			assert.Equal(t, got.Sampling() != nil, o.Memory != nil)

@@ -26,7 +26,7 @@ func BenchmarkAdd(b *testing.B) {
 				p := i / 5000 % 10
 				binary.BigEndian.PutUint64(key[8:], i*0x9E3779B97F4A7C15>>20%(keys/10)*10+p)
 				at := timestamp{second: int64(i / 10_000), known: true}
-				if err := in.add(&row{key: key, records: 1, bytes: 100, observed: int(p + 1), at: at}, key, traffic.Hint{}); err != nil {
+				if err := in.counter.add(&row{key: key, records: 1, bytes: 100, observed: int(p + 1), at: at}, key, traffic.Hint{}); err != nil {
 					b.Fatal(err)
 				}
 			}

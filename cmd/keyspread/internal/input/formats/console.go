@@ -470,7 +470,7 @@ func readDumpLog(src *source, in *collector) error {
 		}
 		return true, r.readMillis(in.times.level, m[1], m[1])
 	})
-	if err == nil && in.rows == 0 {
+	if err == nil && in.counter.rows == 0 {
 		return &ReadError{Name: in.log.name, Problem: "no records", Fix: fix}
 	}
 	return err

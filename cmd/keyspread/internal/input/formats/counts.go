@@ -134,13 +134,13 @@ func (c *rowCounts) mayBeTotal(rows int64) bool {
 
 // warnOfTotal adds a blocker if the largest row may be a total, unless the user has said that none is.
 func (in *collector) warnOfTotal(keys *keytable.Table) {
-	key, records := in.counts.largestKey, in.counts.largest
-	mayBeTotal := in.counts.mayBeTotal(in.rows)
-	if !mayBeTotal && in.counts.present && in.rows > int64(keys.Len()) {
+	key, records := in.counter.counts.largestKey, in.counter.counts.largest
+	mayBeTotal := in.counter.counts.mayBeTotal(in.counter.rows)
+	if !mayBeTotal && in.counter.counts.present && in.counter.rows > int64(keys.Len()) {
 		// ROLLUP adds a row for each period, without a key. Together these rows have every record again.
 		largest := traffic.Largest(1, keys.Len(), keys.Records)[0]
 		key, records = keys.Key(largest), keys.Records(largest)
-		mayBeTotal = keys.Len() > fewRows && 2*records == in.counts.records && maybeTotalLabel.Match(key)
+		mayBeTotal = keys.Len() > fewRows && 2*records == in.counter.counts.records && maybeTotalLabel.Match(key)
 	}
 	if in.keys.sums.hasOnlyKeys() || !mayBeTotal {
 		return
@@ -155,30 +155,10 @@ func (in *collector) warnOfTotal(keys *keytable.Table) {
 	in.log.warn(f)
 }
 
-// addSum adds a row whose records are also in other rows.
-func (in *collector) addSum(r *row) {
-	in.sums++
-	if label := string(r.key); label != otherKeys {
-		if _, seen := in.sumRows[label]; seen {
-			in.sumRows[label] = 0
-		} else {
-			in.sumRows[label] = r.records
-		}
-		return
-	}
-	in.unlisted += r.records
-	in.times.trace = nil // A trace needs the key of every record.
-	if in.times.timeline != nil && r.at.known {
-		if err := in.times.add(-1, 0, r, in.counter); err != nil {
-			in.fail(err)
-		}
-	}
-}
-
 // finishTimes completes the timeline of a table of counts.
 func (in *collector) finishTimes(keys *keytable.Table) error {
 	t := in.times.timeline
-	if t == nil || !in.counts.present {
+	if t == nil || !in.counter.counts.present {
 		return nil
 	}
 	// With rows of otherKeys, the timeline and the keys must have the same total. If they do not, the export was cut
@@ -187,7 +167,7 @@ func (in *collector) finishTimes(keys *keytable.Table) error {
 	for _, records := range t.Records {
 		untimed -= records
 	}
-	if in.unlisted > 0 && untimed != 0 {
+	if in.counter.sums.unlisted > 0 && untimed != 0 {
 		return &ReadError{
 			Name: in.log.name, Problem: fmt.Sprintf("the rows of %s and those without a time differ in their sums", otherKeys),
 			Fix: "export the whole result of the query, without a limit on its rows, and give every record a time",
@@ -200,9 +180,4 @@ func (in *collector) finishTimes(keys *keytable.Table) error {
 		return in.times.timeline.Merge(t)
 	}
 	return nil
-}
-
-// hasRowPerKey reports whether a table lists each key once.
-func (in *collector) hasRowPerKey(keys *keytable.Table) bool {
-	return in.rows == int64(in.listedKeys(keys).Len())
 }

@@ -160,9 +160,9 @@ type listing struct {
 }
 
 func (in *collector) newListing(keys *keytable.Table, restRow int) listing {
-	keys = in.listedKeys(keys)
-	if in.labels != nil && restRow >= 0 {
-		restRow = indexOfKey(keys, []byte(in.restName))
+	keys = in.counter.listedKeys(keys)
+	if in.counter.labels != nil && restRow >= 0 {
+		restRow = indexOfKey(keys, []byte(in.counter.sums.restName))
 	}
 	l := listing{smallest: math.MaxInt64}
 	for i := range keys.Len() {
@@ -194,7 +194,7 @@ func (l listing) mayBeCut() bool {
 
 // shownCoverage returns the finding for what a table shows of its coverage, and the index of its row of the rest, or -1.
 func (in *collector) shownCoverage(t *traffic.Traffic) (f finding.Finding, restRow int) {
-	restRow = indexOfKey(t.Keys, in.restKey)
+	restRow = indexOfKey(t.Keys, in.counter.sums.restKey)
 	l := in.newListing(t.Keys, restRow)
 	if l.records == 0 {
 		restRow = -1
@@ -205,17 +205,17 @@ func (in *collector) shownCoverage(t *traffic.Traffic) (f finding.Finding, restR
 	listed := float64(l.records) / float64(all)
 	isSure := true
 	if restRow >= 0 {
-		f.Name = partition.KeyName(in.restName)
+		f.Name = partition.KeyName(in.counter.sums.restName)
 		// Among IDs, a word in the last row is no key, if a sorted table would have had it further up.
 		isAppended := restRow == t.Keys.Len()-1 && all-l.records > l.smallest && 2*l.ids > l.keys && l.smallest > 1
-		isSure = isAppended || isMarkedLabel(in.restName) || in.restIsSum
+		isSure = isAppended || isMarkedLabel(in.counter.sums.restName) || in.counter.sums.restIsSum
 	}
 	low, high := 1.0, 1.0
 	switch {
 	// Percentages per period or per tenant add up to a multiple of 100.
-	case in.columns.reading.shares.perRecord > 0 && in.hasRowPerKey(t.Keys):
+	case in.columns.reading.shares.perRecord > 0 && in.counter.hasRowPerKey(t.Keys):
 		f.Variant = finding.ByPercentages
-		low, high = in.columns.reading.shares.coverage(all, in.rows)
+		low, high = in.columns.reading.shares.coverage(all, in.counter.rows)
 	case in.statedTotal(all) > 0:
 		f.Variant = finding.ByTotal
 		low = float64(all) / float64(in.statedTotal(all))
@@ -224,7 +224,7 @@ func (in *collector) shownCoverage(t *traffic.Traffic) (f finding.Finding, restR
 		f.Variant = finding.ByRates
 		low = t.Rate / in.given.Rate
 		high = max(1, low) // The list may be complete, and the peak a what-if.
-	case restRow < 0 && l.mayBeCut() && !in.counts.hasSingle && in.unlisted == 0:
+	case restRow < 0 && l.mayBeCut() && !in.counter.counts.hasSingle && in.counter.sums.unlisted == 0:
 		return f, restRow
 	}
 	if math.Abs(low-1) <= tolerance {
@@ -252,7 +252,7 @@ var grandTotal = regexp.MustCompile(`(?i)^\PL*(grand)?\PL?totals?\PL*$`)
 // statedTotal returns the records in the row of the total, or 0. A row with fewer records than the keys is a subtotal,
 // unless its label says otherwise.
 func (in *collector) statedTotal(records int64) (total int64) {
-	for label, n := range in.sumRows {
+	for label, n := range in.counter.sums.byLabel {
 		if n >= records || grandTotal.MatchString(label) {
 			total = max(total, n)
 		}
@@ -266,13 +266,13 @@ func (in *collector) cover(input *Input) (err error) {
 	if in.origin.format == ProfileFormat && in.facts.scan == nil {
 		return in.coverProfile(t)
 	}
-	if !in.counts.present || in.times.level == Replay {
+	if !in.counter.counts.present || in.times.level == Replay {
 		return in.refuseCoverage()
 	}
-	if in.columns.reading.areRates && in.hasRowPerKey(t.Keys) {
-		t.Rate = float64(in.counts.records) / in.columns.reading.scale
+	if in.columns.reading.areRates && in.counter.hasRowPerKey(t.Keys) {
+		t.Rate = float64(in.counter.counts.records) / in.columns.reading.scale
 	}
-	if in.counts.records == 0 || finding.Has(in.log.findings, TotalRow) { // Nothing adds up until a total is settled.
+	if in.counter.counts.records == 0 || finding.Has(in.log.findings, TotalRow) { // Nothing adds up until a total is settled.
 		return nil
 	}
 	f, restRow := in.shownCoverage(t)
@@ -417,7 +417,7 @@ func (in *collector) addRemainder(t *traffic.Traffic, coverage float64, restRow 
 		return err
 	}
 	*t = *whole
-	in.keyed.renumber(func(i int) int {
+	in.counter.keyed.renumber(func(i int) int {
 		switch {
 		case i == restRow:
 			return -1

@@ -272,7 +272,7 @@ func (d *tableReader) findPadding(header []string) {
 func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 	in, t := d.in, d.sample
 	// The line user-7,3 usually has a count. For the caller of Samples, it has a partition.
-	if in.onSample != nil && !in.columns.selected.isSet() && len(header) == 2 && isInteger([]byte(header[1])) {
+	if in.counter.onSample != nil && !in.columns.selected.isSet() && len(header) == 2 && isInteger([]byte(header[1])) {
 		in.columns.selected = Columns{Key: "1", Partition: "2"}
 	}
 	namesKey := in.columns.selected.Key == "" && in.columns.selected.has(header, keyRole) // as the header key,1,2 does
@@ -295,7 +295,7 @@ func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 		in.columns.infer(t)
 	}
 	hasKey := in.columns.selected.has(header, keyRole)
-	if in.onSample != nil && !(hasKey && in.columns.selected.has(header, partitionRole)) {
+	if in.counter.onSample != nil && !(hasKey && in.columns.selected.has(header, partitionRole)) {
 		return cmp.Or(in.columns.selected.missing(header), in.columns.selected.noPairError(header))
 	}
 	if !hasKey && !isData {
@@ -330,7 +330,7 @@ func (d *tableReader) defaultColumns(first []string) *ReadError {
 	case !names.isSet() && isTraceRow(first) && fraction.MatchString(first[1]): // The default key would be a measurement.
 	// The row 2026-03-01 00:00:00,m1,200000 from Spark or Hive fits the default time,key,tenant. Its 200,000 records
 	// would count as one record of the tenant "200000".
-	case !names.isSet() && isTraceRow(first) && d.in.onSample == nil && d.sample.isGroupedWithoutHeader():
+	case !names.isSet() && isTraceRow(first) && d.in.counter.onSample == nil && d.sample.isGroupedWithoutHeader():
 		last := strconv.Itoa(d.width)
 		return &ReadError{
 			Problem: "there is no header, and each key has one row per period, so column " + last + " may be a count",

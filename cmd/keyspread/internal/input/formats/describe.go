@@ -95,7 +95,7 @@ func readTopicsDescribe(src *source, in *collector) error {
 		case n > next:
 			return &ReadError{Problem: fmt.Sprintf("want partition %d next", next), Fix: unfilteredFix}
 		}
-		if readErr = in.addLoad(loadKey{topic: topic}, n, noLoad); readErr == nil {
+		if readErr = in.loads.add(loadKey{topic: topic}, n, noLoad); readErr == nil {
 			topics[topic] = append(topics[topic], p)
 			for _, id := range p.Replicas {
 				brokers[id] = true

@@ -176,7 +176,7 @@ func (in *collector) chooseFormat(src *source, ext string) (format, error) {
 
 func (in *collector) sampleOf(src *source) sample {
 	s := src.sample(sampleSize)
-	s.names, s.needsPartitions = in.columns.selected, in.onSample != nil
+	s.names, s.needsPartitions = in.columns.selected, in.counter.onSample != nil
 	return s
 }
 

@@ -312,12 +312,6 @@ func (t table) likeliestCount(columns []int) (count int, isNamed bool) {
 	return count, meaningOf(t.first()[count]) >= proportion && !hasRival
 }
 
-// addOther adds a row to the reading in which a doubted column is the count.
-func (in *collector) addOther(key int, weight float64) {
-	in.other = append(in.other, make([]float64, max(0, key+1-len(in.other)))...)
-	in.other[key] += weight
-}
-
 // usualPartitions is the partition count at which a doubt is judged, besides any count that the user has stated. It is
 // the count that the commands assume by default.
 const usualPartitions = 12
@@ -338,7 +332,7 @@ func (in *collector) compareReadings(keys *keytable.Table) {
 			break
 		}
 		top, busiest := largestShares(keys, n, func(i int) float64 { return float64(keys.Records(i)) })
-		otherTop, otherBusiest := largestShares(keys, n, func(i int) float64 { return in.other[i] })
+		otherTop, otherBusiest := largestShares(keys, n, func(i int) float64 { return in.counter.other[i] })
 		differ = !sharesAgree(n, top, busiest, otherTop, otherBusiest)
 	}
 	if !differ && (in.times.timeline == nil || len(in.times.timeline.Records) == 0) {

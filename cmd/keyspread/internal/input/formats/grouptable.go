@@ -82,7 +82,8 @@ func isGroupHeader(fields []string) bool {
 
 // A groupReader reads the tables of either tool.
 type groupReader struct {
-	*collector
+	loads   *loadTable
+	format  Format
 	src     *source
 	heading string   // the header line
 	columns []string // its fields; nil before a table
@@ -93,7 +94,7 @@ type groupReader struct {
 }
 
 func readGroups(src *source, in *collector) error {
-	r := &groupReader{collector: in, src: src}
+	r := &groupReader{loads: &in.loads, format: in.origin.format, src: src}
 	return forEachLine(src, in, func(text []byte) *ReadError {
 		line := string(text)
 		fields := strings.Fields(line)
@@ -186,7 +187,7 @@ func (r *groupReader) summary(name, value string) {
 	case "TOTAL-LAG":
 		g.totalLag, _ = strconv.ParseInt(value, 10, 64)
 	case "ERROR":
-		r.damaged(r.src, "rpk could not describe the group: "+escaped(value))
+		r.loads.damaged(r.src, "rpk could not describe the group: "+escaped(value))
 	}
 }
 
@@ -195,7 +196,7 @@ func (r *groupReader) summary(name, value string) {
 func (r *groupReader) cells(line string, fields []string) map[string]string {
 	from := func(name string) string { return line[min(len(line), strings.Index(r.heading, " "+name)+1):] }
 	// Positions can be trusted only if the lag is still under its heading. Pasting can collapse the spaces.
-	aligned := r.origin.format == RpkGroup && strings.HasPrefix(from("LAG")+" ", fields[r.width-1]+" ")
+	aligned := r.format == RpkGroup && strings.HasPrefix(from("LAG")+" ", fields[r.width-1]+" ")
 	cells := map[string]string{}
 	for i, name := range r.columns {
 		if aligned && i >= r.width {
@@ -224,7 +225,7 @@ func (r *groupReader) row(line string, fields []string) (readErr *ReadError) {
 		g.addMember(l.member, cells["HOST"], cells["CLIENT-ID"])
 	}
 	if cut {
-		r.damaged(r.src, fmt.Sprintf("the row %s is incomplete", quote(strings.Join(fields, " "))))
+		r.loads.damaged(r.src, fmt.Sprintf("the row %s is incomplete", quote(strings.Join(fields, " "))))
 	}
 	if cells["PARTITION"] == "" {
 		return nil // This row is a group member with no assigned partitions.
@@ -248,15 +249,15 @@ func (r *groupReader) row(line string, fields []string) (readErr *ReadError) {
 	if readErr != nil {
 		return readErr
 	}
-	r.checkLag(r.src, l)
+	r.loads.checkLag(r.src, l)
 	r.before, r.label = l, fields[0]
-	return r.addLoad(key, n, l)
+	return r.loads.add(key, n, l)
 }
 
 // isCut reports whether a row ends in or before the columns of its member.
 func (r *groupReader) isCut(fields []string, cells map[string]string, member string) bool {
 	host, client := cells["HOST"], cells["CLIENT-ID"]
-	if r.origin.format == RpkGroup { // Here, a row without a member does end after the lag.
+	if r.format == RpkGroup { // Here, a row without a member does end after the lag.
 		return member != "" && host == "" && r.column("HOST") >= 0 || r.src.cut && member == "" && r.before.member != ""
 	}
 	// A client ID can be empty. Otherwise the ID of a dynamic member is the client ID, a hyphen and a UUID. So if the

@@ -55,17 +55,17 @@ func (g *savedGroup) addMember(id, host, client string) {
 const saveAgain = "the table may be truncated, so save the whole output again"
 
 // damaged notes a fault in the latest line. It matters only to [Histories], because the other commands ignore lag.
-func (in *collector) damaged(src *source, problem string) {
-	err := &ReadError{Name: in.log.name, Line: src.line - 1, Problem: problem, Fix: saveAgain}
-	in.loads.damage = cmp.Or(in.loads.damage, err)
+func (t *loadTable) damaged(src *source, problem string) {
+	err := &ReadError{Name: t.log.name, Line: src.line - 1, Problem: problem, Fix: saveAgain}
+	t.damage = cmp.Or(t.damage, err)
 }
 
 // checkLag compares a lag with its offsets. A lost digit changes a number tenfold, so a factor of 2 finds that,
 // and allows for a tool that reads the three values at different moments.
-func (in *collector) checkLag(src *source, l load) {
+func (t *loadTable) checkLag(src *source, l load) {
 	// The 2 offsets that are added keep tiny lags, such as 0 and 5, from counting as different.
 	if want := max(0, l.end-l.committed); min(l.lag, l.end, l.committed) >= 0 && max(want, l.lag)/2 > min(want, l.lag)+2 {
-		in.damaged(src, fmt.Sprintf("the lag is %d, but the offsets %d and %d give %d", l.lag, l.committed, l.end, want))
+		t.damaged(src, fmt.Sprintf("the lag is %d, but the offsets %d and %d give %d", l.lag, l.committed, l.end, want))
 	}
 }
 

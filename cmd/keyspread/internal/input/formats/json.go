@@ -178,10 +178,10 @@ func readJSON(src *source, in *collector, columns *Columns) error {
 		}
 	}
 	// If only some objects have a count, the others have counted as one record each, which may be far too low.
-	if in.counts.rows > 0 {
-		in.log.warnOfRows(MissingValues, int(in.rows-in.counts.rows), missingCount)
+	if in.counter.counts.rows > 0 {
+		in.log.warnOfRows(MissingValues, int(in.counter.rows-in.counter.counts.rows), missingCount)
 	}
-	in.log.warnOfRows(MissingValues, in.noKey, missingKey)
+	in.log.warnOfRows(MissingValues, in.counter.seen.noKey, missingKey)
 	return nil
 }
 

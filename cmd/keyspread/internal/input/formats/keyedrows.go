@@ -2,7 +2,6 @@ package formats
 
 import (
 	"fmt"
-	"math"
 	"slices"
 )
 
@@ -25,23 +24,6 @@ type keyedRows struct {
 	sampled bool  // the keys have exceeded the limit
 }
 
-// rowNumber returns the number of the row that is being added.
-func (in *collector) rowNumber() int64 { return in.rows + in.sums + int64(in.skipped) }
-
-func (in *collector) keepRow(key int, at, records int64) {
-	k := &in.keyed
-	// The rows fit as long as a trace does. Counting goes on after that, so that the error names a sufficient limit.
-	k.needed += rowBytes * memoryShares
-	switch {
-	case in.rowNumber() > math.MaxInt32:
-		in.fatal = fmt.Errorf("%s has too many rows to compare keys; use less data", in.log.name)
-	case in.given.Memory != nil && k.needed > in.given.Memory.bytes:
-		k.list = nil
-	default:
-		k.list = append(k.list, KeyedRow{Time: at, Records: records, Number: int32(in.rowNumber()), Key: int32(key)})
-	}
-}
-
 // renumber gives each row the new index of its key, and removes the rows for which that is -1.
 func (k *keyedRows) renumber(index func(int) int) {
 	for i, r := range k.list {
@@ -50,19 +32,18 @@ func (k *keyedRows) renumber(index func(int) int) {
 	k.list = slices.DeleteFunc(k.list, func(r KeyedRow) bool { return r.Key < 0 })
 }
 
-// reportRows calls Options.OnRows.
-func (in *collector) reportRows(input *Input) error {
-	k := &in.keyed
+// report calls o.OnRows.
+func (k *keyedRows) report(input *Input, o *Options) error {
 	if keys := input.Traffic.Keys; k.sampled { // The kept keys have filled from half to all of their share.
-		k.needed = max(k.needed, in.given.Memory.bytes*int64(keys.Sampling().Keys/max(1, keys.Len())+2))
+		k.needed = max(k.needed, o.Memory.bytes*int64(keys.Sampling().Keys/max(1, keys.Len())+2))
 	}
-	if err := in.given.Memory.Fits(k.needed); err != nil {
-		return fmt.Errorf("%s: %w", in.log.name, err)
+	if err := o.Memory.Fits(k.needed); err != nil {
+		return fmt.Errorf("%s: %w", input.Name, err)
 	}
 	if input.Traffic.Trace == nil {
 		for i := range k.list {
 			k.list[i].Time = 0
 		}
 	}
-	return in.given.OnRows(input, k.list)
+	return o.OnRows(input, k.list)
 }

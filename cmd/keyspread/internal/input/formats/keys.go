@@ -75,7 +75,7 @@ func readKeys(src *source, in *collector) error {
 		return err
 	}
 	// Lines that include record values can look like keys, but they rarely repeat.
-	if detected && in.rows >= minRows && int64(in.counter.Len()) == in.rows {
+	if detected && in.counter.rows >= minRows && int64(in.counter.table.Len()) == in.counter.rows {
 		in.log.warn(finding.Finding{Code: NoRepeats})
 	}
 	for _, text := range slices.Sorted(maps.Keys(nullTexts)) {

@@ -98,15 +98,18 @@ type spelling struct {
 	number, paddedKey       []byte // examples
 }
 
-// watchSpelling adds a good row to in.spellings.
-func (in *collector) watchSpelling(r *row) {
+// spellings has a spelling for each field of the key.
+type spellings []spelling
+
+// add notes a good row.
+func (list *spellings) add(r *row) {
 	fields := [][]byte{r.rawKey()}
 	if r.values != nil {
 		fields = r.values.Fields
 	}
-	in.spellings = append(in.spellings, make([]spelling, max(0, len(fields)-len(in.spellings)))...)
+	*list = append(*list, make([]spelling, max(0, len(fields)-len(*list)))...)
 	for i, text := range fields {
-		s := &in.spellings[i]
+		s := &(*list)[i]
 		s.records += r.records
 		if len(bytes.TrimFunc(text, isPadding)) < len(text) {
 			s.padded += r.records
@@ -131,17 +134,17 @@ func (in *collector) warnOfSpelling() {
 		return
 	}
 	// Excel shows the ID 4000021234567890 as 4.00002E+15, and saves it so in CSV. Many IDs then become one false hot key.
-	if in.rounded > 0 {
-		f := finding.Finding{Code: RoundedKeys, Count: in.rounded, Total: in.counts.records}
-		if in.rounded > in.counts.records/negligibleOneIn {
+	if in.counter.seen.rounded > 0 {
+		f := finding.Finding{Code: RoundedKeys, Count: in.counter.seen.rounded, Total: in.counter.counts.records}
+		if in.counter.seen.rounded > in.counter.counts.records/negligibleOneIn {
 			f.Severity = finding.Blocker
 		}
 		in.log.warn(f)
 	}
-	if in.given.Stated.keysAreExact() || len(in.totals) > 0 || in.onSample != nil { // The partitions show whether the keys are the real ones.
+	if in.given.Stated.keysAreExact() || len(in.counter.totals) > 0 || in.counter.onSample != nil { // The partitions show whether the keys are the real ones.
 		return
 	}
-	for _, s := range in.spellings {
+	for _, s := range in.counter.spellings {
 		f := finding.Finding{Code: DecoratedKeys, Severity: finding.Blocker}
 		pattern := ""
 		switch {

@@ -52,8 +52,8 @@ func summarize(src *source, name string, o Options) (_ *Input, sum summary, _ er
 		return nil, sum, err
 	}
 	input, err := in.load(src, f)
-	sum.Format, sum.Layout, sum.Rows, sum.Skipped = in.origin.format, in.origin.layout, in.rows, in.skipped
-	sum.IntegerKeys, sum.Observed = in.integerKeys(), len(in.totals) > 0
+	sum.Format, sum.Layout, sum.Rows, sum.Skipped = in.origin.format, in.origin.layout, in.rows(), in.bad.skipped
+	sum.IntegerKeys, sum.Observed = in.counter.integerKeys(), len(in.counter.totals) > 0
 	for _, f := range in.log.findings {
 		if f.Code != SkippedLines {
 			warning := fmt.Sprintf("%s %d %s%s%s%s", f.Code, f.Count, f.Variant, f.Other, f.With, f.Without)

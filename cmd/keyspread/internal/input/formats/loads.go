@@ -45,13 +45,18 @@ type PartitionLoad struct {
 	Lag int64 // records that the group has not consumed; negative lag counts as 0
 }
 
+// A loadTable holds what a tool's output says about each partition.
 type loadTable struct {
+	log    *remarks
+	origin *origin
+
+	rows        int64 // the partitions so far
 	topics      map[loadKey]map[int]*load
 	assignments map[string]*cluster.Assignment // by topic
 
 	groups  map[string]*savedGroup
 	counted bool       // the ends are counts, and not offsets
-	damage  *ReadError // see [collector.damaged]
+	damage  *ReadError // see [loadTable.damaged]
 }
 
 type loadKey struct{ topic, group string }
@@ -78,11 +83,11 @@ func (l *load) at(q quantity) *int64 {
 	return [...]*int64{startOffset: &l.start, endOffset: &l.end, sizeBytes: &l.bytes, consumerLag: &l.lag}[q]
 }
 
-// finish returns the loads, sorted by topic and group.
-func (t *loadTable) finish(in *collector) ([]PartitionLoads, error) {
+// finish returns the loads, sorted by topic and group. If a topic is given, only that one gets warnings; see Options.Topic.
+func (t *loadTable) finish(topic string) []PartitionLoads {
 	// The metrics of one broker lack partitions of every topic. A few examples say so, and thousands would hide the result.
 	const examples = 5
-	enough := len(in.log.findings) + examples
+	enough := len(t.log.findings) + examples
 	byName := func(a, b loadKey) int { return cmp.Or(cmp.Compare(a.topic, b.topic), cmp.Compare(a.group, b.group)) }
 	var all []PartitionLoads
 	lacksStart := false
@@ -100,35 +105,28 @@ func (t *loadTable) finish(in *collector) ([]PartitionLoads, error) {
 			p.Partitions = append(p.Partitions, PartitionLoad{Load: load, Lag: max(l.lag, 0)})
 		}
 		all = append(all, p)
-		selected := in.given.Topic == "" || p.Topic == "" || p.Topic == in.given.Topic
-		if selected && len(in.log.findings) < enough {
-			t.warnIncomplete(in, p)
+		selected := topic == "" || p.Topic == "" || p.Topic == topic
+		if selected && len(t.log.findings) < enough {
+			t.warnIncomplete(p)
 		}
 	}
 	// An end offset counts every record since the partition was created, including those that retention has deleted. A
 	// partition that was added later then looks cold.
 	if lacksStart {
-		in.log.warn(finding.Finding{Code: EndOffsets})
+		t.log.warn(finding.Finding{Code: EndOffsets})
 	}
-	in.addWarnings()
-	if len(all) == 0 && in.origin.format == Prometheus {
-		return nil, &ReadError{Name: in.log.name, Problem: "no known metric of partitions", Fix: seriesProblem + "; " + seriesFix}
-	}
-	if len(all) == 0 {
-		return nil, in.emptyError("no partitions")
-	}
-	return all, nil
+	return all
 }
 
-func (t *loadTable) warnIncomplete(in *collector, p PartitionLoads) {
+func (t *loadTable) warnIncomplete(p PartitionLoads) {
 	last := p.Partitions[len(p.Partitions)-1].Partition
 	if missing := last + 1 - len(p.Partitions); missing > 0 {
-		in.log.warn(finding.Finding{Code: MissingPartitions, Count: int64(missing), Partitions: last + 1, Other: escaped(p.Topic)})
+		t.log.warn(finding.Finding{Code: MissingPartitions, Count: int64(missing), Partitions: last + 1, Other: escaped(p.Topic)})
 	}
 	loads := slices.Collect(maps.Values(t.topics[loadKey{p.Topic, p.Group}]))
 	warnOfUnknown := func(q quantity, missing finding.Variant) {
 		if n := countFunc(loads, func(l *load) bool { return *l.at(q) == unknownLoad }); n < len(loads) {
-			in.log.warnOfRows(MissingValues, n, missing)
+			t.log.warnOfRows(MissingValues, n, missing)
 		}
 	}
 	warnOfUnknown(endOffset, missingEndOffset)
@@ -177,39 +175,38 @@ func isTopic(text []byte) bool {
 // noLoad has no known quantities.
 var noLoad = load{start: unknownLoad, committed: unknownLoad, end: unknownLoad, bytes: unknownLoad, lag: unknownLoad}
 
-// addLoad records the load of a partition. It returns an error if the partition was already listed.
-func (in *collector) addLoad(key loadKey, partition int, l load) *ReadError {
-	t := &in.loads
+// add records the load of a partition. It returns an error if the partition was already listed.
+func (t *loadTable) add(key loadKey, partition int, l load) *ReadError {
 	switch {
 	// Two runs of a tool may have been appended to one file. Adding the rows up would double the load, and keeping one
 	// row would mix two moments.
 	case t.topics[key][partition] != nil:
 		fix := "pass the output of a single run"
-		if in.origin.format == LoadTable {
+		if t.origin.format == LoadTable {
 			fix = "use one row per partition, or name the key column with --key"
 		} else if l.lag >= 0 {
 			fix += ", or give two runs to keyspread lag as two files"
 		}
 		return &ReadError{Problem: fmt.Sprintf("partition %d is listed twice", partition), Fix: fix}
-	case in.rows == profile.MaxPartitions:
-		return &ReadError{Problem: fmt.Sprintf("more than %d partitions", in.rows), Fix: "select fewer topics"}
+	case t.rows == profile.MaxPartitions:
+		return &ReadError{Problem: fmt.Sprintf("more than %d partitions", t.rows), Fix: "select fewer topics"}
 	case t.topics[key] == nil:
 		t.topics[key] = map[int]*load{}
 	}
 	t.topics[key][partition] = &l
-	in.rows++
+	t.rows++
 	return nil
 }
 
-// maxLoad records a value reported by one replica. It keeps the largest, because followers may be
+// addLargest records a value reported by one replica. It keeps the largest, because followers may be
 // behind the leader.
-func (in *collector) maxLoad(key loadKey, partition int, q quantity, value int64) *ReadError {
-	if in.loads.topics[key][partition] == nil {
-		if readErr := in.addLoad(key, partition, noLoad); readErr != nil {
+func (t *loadTable) addLargest(key loadKey, partition int, q quantity, value int64) *ReadError {
+	if t.topics[key][partition] == nil {
+		if readErr := t.add(key, partition, noLoad); readErr != nil {
 			return readErr
 		}
 	}
-	at := in.loads.topics[key][partition].at(q)
+	at := t.topics[key][partition].at(q)
 	*at = max(*at, value)
 	return nil
 }
@@ -293,9 +290,9 @@ func readPrometheus(src *source, in *collector) error {
 				labels[l.GetName()] = l.GetValue()
 			}
 			if src.cut { // The format requires a final line feed.
-				in.damaged(src, "the last line has no line feed")
+				in.loads.damaged(src, "the last line has no line feed")
 			}
-			return in.addMetric(src, q, labels, m.GetUntyped().GetValue())
+			return in.loads.addMetric(src, q, labels, m.GetUntyped().GetValue())
 		}
 		return nil
 	})
@@ -308,7 +305,7 @@ var metricTimestamp = regexp.MustCompile(`((?:^\w+\s|\})\s*[^\s{}]+)\s+[0-9][0-9
 // noCommit is the lag that kafka_exporter reports for a partition without a committed offset.
 const noCommit = -1
 
-func (in *collector) addMetric(src *source, q quantity, l map[string]string, value float64) *ReadError {
+func (t *loadTable) addMetric(src *source, q quantity, l map[string]string, value float64) *ReadError {
 	// Each exporter has its own names for the labels.
 	partition := cmp.Or(l["partition"], l["partition_id"], l["redpanda_partition"])
 	if partition == "" {
@@ -327,24 +324,24 @@ func (in *collector) addMetric(src *source, q quantity, l map[string]string, val
 	}
 	key := loadKey{topic: cmp.Or(l["topic"], l["topic_name"], l["redpanda_topic"])}
 	if q != consumerLag {
-		return in.maxLoad(key, n, q, int64(value))
+		return t.addLargest(key, n, q, int64(value))
 	}
 	key.group = cmp.Or(l["group"], l["group_id"], l["consumergroup"], l["consumer_group"], l["redpanda_group"])
 	// Replicas explain several offsets or sizes for a partition, but a group has only one lag. A second lag means that
 	// scrapes or clusters are mixed.
-	if known := in.loads.topics[key][n]; known != nil && known.lag >= 0 && known.lag != int64(value) {
-		in.loads.damage = cmp.Or(in.loads.damage, &ReadError{
-			Name: in.log.name, Line: src.line - 1, Problem: fmt.Sprintf("partition %d has a second lag", n),
+	if known := t.topics[key][n]; known != nil && known.lag >= 0 && known.lag != int64(value) {
+		t.damage = cmp.Or(t.damage, &ReadError{
+			Name: t.log.name, Line: src.line - 1, Problem: fmt.Sprintf("partition %d has a second lag", n),
 			Fix: "save each scrape of each cluster in a file of its own",
 		})
 	}
-	readErr = in.maxLoad(key, n, q, int64(value))
+	readErr = t.addLargest(key, n, q, int64(value))
 	if id, named := l["consumer_id"]; named && readErr == nil {
 		if id == "unknown" { // kafka-lag-exporter has no member for the partition.
 			id = ""
 		}
-		in.loads.topics[key][n].member = id
-		in.loads.group(key.group).addMember(id, l["member_host"], l["client_id"])
+		t.topics[key][n].member = id
+		t.group(key.group).addMember(id, l["member_host"], l["client_id"])
 	}
 	return readErr
 }

@@ -99,11 +99,11 @@ func readLoadTable(src *source, in *collector) error {
 		if err != nil {
 			return &ReadError{Problem: fmt.Sprintf("want %d fields, as in the first row", len(t.first()))}
 		}
-		return c.add(src, in, cells)
+		return c.add(src, &in.loads, cells)
 	})
 }
 
-func (c loadColumns) add(src *source, in *collector, cells []string) *ReadError {
+func (c loadColumns) add(src *source, loads *loadTable, cells []string) *ReadError {
 	// cell returns the empty string for a missing column, and for the markers of an unknown value.
 	cell := func(i int) string {
 		if i < 0 {
@@ -145,19 +145,19 @@ func (c loadColumns) add(src *source, in *collector, cells []string) *ReadError 
 		row.lag = max(0, row.end-row.committed)
 	}
 	if src.cut { // A UI can read the values of other rows too far apart for this check.
-		in.checkLag(src, row)
+		loads.checkLag(src, row)
 	}
 	if c.consumer >= 0 && max(c.lag, c.committed) >= 0 {
-		in.loads.group(cell(c.group)).addMember(row.member, cell(c.host), "")
+		loads.group(cell(c.group)).addMember(row.member, cell(c.host), "")
 	}
 	// A count is stored as the range of offsets from 0, so that the rest of the code needs no second quantity.
 	if c.count >= 0 {
-		in.loads.counted = true
+		loads.counted = true
 		row.start = 0
 		row.end = number(c.count, countColumn, "records")
 	}
 	if readErr != nil {
 		return readErr
 	}
-	return in.addLoad(loadKey{topic: cell(c.topic), group: cell(c.group)}, n, row)
+	return loads.add(loadKey{topic: cell(c.topic), group: cell(c.group)}, n, row)
 }

@@ -247,10 +247,10 @@ func (cc *columnChooser) findsMean() bool {
 func (in *collector) loadWeighted(keys *keytable.Table) (*Input, error) {
 	o := in.given
 	// The rows of a table such as hour,key,total_ms do not say how many records there are, and so give only proportions.
-	isTrace := !in.columns.reading.doubted && !in.hasRowPerKey(keys) && !isRegular(keys) && !totalName.MatchString(spaced(in.columns.weigher.name))
-	o.asProportions = !in.counts.present && !isTrace || in.columns.weigher.total == 0
+	isTrace := !in.columns.reading.doubted && !in.counter.hasRowPerKey(keys) && !isRegular(keys) && !totalName.MatchString(spaced(in.columns.weigher.name))
+	o.asProportions = !in.counter.counts.present && !isTrace || in.columns.weigher.total == 0
 	if !o.asProportions {
-		o.perAmount = float64(in.counts.records) / in.columns.weigher.total
+		o.perAmount = float64(in.counter.counts.records) / in.columns.weigher.total
 	}
 	return loadAgain(in.log.name, o)
 }
@@ -258,8 +258,8 @@ func (in *collector) loadWeighted(keys *keytable.Table) (*Input, error) {
 // noteDurations adds the finding that keeps remedies which count records out of the answer.
 func (in *collector) noteDurations() {
 	f := finding.Finding{Code: finding.CountedDurations}
-	if in.columns.weigher != nil && !in.counts.present {
-		f.Count = in.rows
+	if in.columns.weigher != nil && !in.counter.counts.present {
+		f.Count = in.counter.rows
 	}
 	in.log.warn(f)
 }

@@ -180,15 +180,3 @@ func (l limitedReader) Read(p []byte) (int, error) {
 	n, err := l.r.Read(p)
 	return n, cmp.Or(l.limit.check(n), err)
 }
-
-// checkMemory checks the size of a trace in formats that decompress their own data. It is called
-// with the approximate size of each row or batch.
-func (in *collector) checkMemory(bytes int) error {
-	if in.times.level != Replay {
-		return nil
-	}
-	if err := in.given.Memory.check(rowBytes + bytes); err != nil {
-		in.fail(err)
-	}
-	return in.fatal
-}

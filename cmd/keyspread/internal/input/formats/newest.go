@@ -12,7 +12,10 @@ import (
 // changed, so only the newest records show whether a new partition count or a plan is in use.
 
 // newestRecords holds the last records of each partition. They show how the producers place keys today.
-type newestRecords [][]keyAt
+type newestRecords struct {
+	lists [][]keyAt // by partition
+	many  bool      // see Options.Newest
+}
 
 // A keyAt is the index of a record's key, with a position that ascends within a partition.
 type keyAt struct {
@@ -32,28 +35,28 @@ type Placed struct {
 // reach further back, to before the topic grew, and fewer could miss a small producer.
 const minNewest = 100
 
-// keptNewest returns the number of records to keep of each partition.
-func (in *collector) keptNewest() int {
+// kept returns the number of records to keep of each partition.
+func (nr *newestRecords) kept() int {
 	// The partitions share this number of records, which take 6 MiB, and up to four times as much between two trims.
 	// More records would give the placement rule of a contract a longer period to judge.
 	const total = 1 << 18
-	if !in.given.Newest {
+	if !nr.many {
 		return minNewest
 	}
-	return max(minNewest, total/len(in.newest))
+	return max(minNewest, total/len(nr.lists))
 }
 
-// placedNewest returns the records of the latest period for which every partition still has all of its records.
-func (in *collector) placedNewest() (placed []Placed) {
+// placed returns the records of the latest period for which every partition still has all of its records.
+func (nr *newestRecords) placed() (placed []Placed) {
 	// A busy partition's list reaches back less far than a quiet partition's. Without a common start, the quiet
 	// partitions would seem to get more than their share. The start is at least 1, because 0 is an unknown time.
 	start := int64(1)
-	for _, list := range in.newest {
-		if n := in.keptNewest(); len(list) >= n {
+	for _, list := range nr.lists {
+		if n := nr.kept(); len(list) >= n {
 			start = max(start, last(list, n)[0].millis)
 		}
 	}
-	for p, list := range in.newest {
+	for p, list := range nr.lists {
 		for _, r := range list {
 			if r.millis >= start {
 				placed = append(placed, Placed{Key: r.key, Partition: p, Time: time.UnixMilli(r.millis)})
@@ -65,27 +68,27 @@ func (in *collector) placedNewest() (placed []Placed) {
 	return placed
 }
 
-// noteOrder notes the position of a row that has a partition: its offset, or else its time, or else its place in the
-// file. Rows with counts have no order.
-func (in *collector) noteOrder(key int, r *row) {
-	position, millis := in.rows, int64(0)
+// add notes the position of a row that has a partition: its offset, or else its time, or else its place in the
+// file.
+func (nr *newestRecords) add(key int, r *row, place int64) {
+	position, millis := place, int64(0)
 	if r.at.known {
 		millis = r.at.second*1000 + int64(r.at.nano)/1e6
 	}
 	switch {
-	case in.counts.present || r.observed > maxTracked:
+	case r.observed > maxTracked:
 		return
 	case r.offset > 0:
 		position = r.offset
 	case r.at.known:
 		position = millis
 	}
-	for len(in.newest) < r.observed {
-		in.newest = append(in.newest, nil)
+	for len(nr.lists) < r.observed {
+		nr.lists = append(nr.lists, nil)
 	}
-	list := &in.newest[r.observed-1]
+	list := &nr.lists[r.observed-1]
 	// A file need not be in order, so trimming takes a sort. Letting the list grow fourfold makes that sort rare.
-	if n := in.keptNewest(); len(*list) >= 4*n {
+	if n := nr.kept(); len(*list) >= 4*n {
 		*list = append((*list)[:0], last(*list, n)...)
 	}
 	*list = append(*list, keyAt{key: key, position: position, millis: millis})
@@ -98,11 +101,11 @@ func last(list []keyAt, n int) []keyAt {
 }
 
 // renumber gives the keys new indexes, and drops those whose index is negative.
-func (n newestRecords) renumber(index func(int) int) {
-	for p, list := range n {
-		n[p] = slices.DeleteFunc(list, func(r keyAt) bool { return index(r.key) < 0 })
-		for i, r := range n[p] {
-			n[p][i].key = index(r.key)
+func (nr *newestRecords) renumber(index func(int) int) {
+	for p, list := range nr.lists {
+		nr.lists[p] = slices.DeleteFunc(list, func(r keyAt) bool { return index(r.key) < 0 })
+		for i, r := range nr.lists[p] {
+			nr.lists[p][i].key = index(r.key)
 		}
 	}
 }
@@ -115,8 +118,8 @@ func (in *collector) stillWrittenFor(earlier []int, t *traffic.Traffic, f fit) b
 	// estimates how many records of each partition are certainly later, and looks only at those.
 	isCurrent := in.placer(t, f, []int{f.Partitions})
 	isEarlier := in.placer(t, f, earlier)
-	current := make([]float64, len(in.newest)) // records by partition
-	var added float64                          // records on the added partitions
+	current := make([]float64, len(in.counter.newest.lists)) // records by partition
+	var added float64                                        // records on the added partitions
 	previous := slices.Max(earlier)
 	var loads []traffic.Load
 	for i := range t.Keys.Len() {
@@ -135,7 +138,7 @@ func (in *collector) stillWrittenFor(earlier []int, t *traffic.Traffic, f fit) b
 	total, _ := t.Keys.Total()
 	recent := added / float64(total) / 2
 	var seen, stale int
-	for p, list := range in.newest {
+	for p, list := range in.counter.newest.lists {
 		for _, r := range last(list, min(minNewest, int(recent*current[p]))) {
 			seen++
 			if !isCurrent(r.key, p) && isEarlier(r.key, p) {

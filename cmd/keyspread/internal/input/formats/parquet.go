@@ -173,7 +173,7 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 		}
 	}
 	p.in.origin.header, p.in.origin.layout = true, "parquet: "+p.in.columns.describe(index, header)
-	p.in.integers = p.used[0].integer()
+	p.in.counter.seen.integers = p.used[0].integer()
 	return nil
 }
 
@@ -344,7 +344,7 @@ func (p *parquetReader) addBatch(b *parquetBatch) error {
 	}
 	p.line += len(b.rows)
 	p.in.progress.advance(int64(p.line), p.parquet.NumRows())
-	return cmp.Or(err, p.in.checkMemory(chunkSize))
+	return cmp.Or(err, p.in.counter.checkMemory(chunkSize))
 }
 
 // parquet-go allocates the sizes that a file declares, so they are checked first. Lengths inside a page are not

@@ -11,7 +11,6 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file reads the profiles that keyspread has saved. Package profile decodes them. The code here recognises them
@@ -140,9 +139,9 @@ func (in *collector) addProfile(p *profile.Profile) error {
 		in.keys.keepText()
 	}
 
-	in.counter.Include(keys.Sampling(), in.keys.encoding == partition.Raw)
+	in.counter.table.Include(keys.Sampling(), in.keys.encoding == partition.Raw)
 	for i := range keys.Len() {
-		readErr := in.addFrom(keys, i).onLine(in.log.name, i+1)
+		readErr := in.counter.addFrom(keys, i).onLine(in.log.name, i+1)
 		if readErr != nil {
 			readErr.Text = quote(keys.Key(i))
 		}
@@ -151,7 +150,7 @@ func (in *collector) addProfile(p *profile.Profile) error {
 		}
 	}
 	for _, t := range p.Partitions {
-		in.totals[t.Partition] = &t
+		in.counter.totals[t.Partition] = &t
 	}
 	in.facts.sources = p.Sources
 	if in.times.timeline == nil || p.Timeline == nil {
@@ -160,30 +159,10 @@ func (in *collector) addProfile(p *profile.Profile) error {
 	// The timeline refers to keys by index, and the encoding or the memory limit may have changed the indexes.
 	in.times.timeline = p.Timeline.Renumber(func(i int) int {
 		if key, err := in.keys.encode(nil, keys.Key(i)); err == nil {
-			return in.counter.Index(key)
+			return in.counter.table.Index(key)
 		}
 		return -1
 	})
-	return nil
-}
-
-// addFrom adds key i of a table.
-func (in *collector) addFrom(keys *keytable.Table, i int) *ReadError {
-	key, readErr := in.keys.encode(nil, keys.Key(i))
-	if keys.IsUnlisted(i) {
-		key = keys.Key(i)
-	} else if readErr != nil {
-		return readErr
-	}
-	in.shrink()
-	index, err := in.counter.PutFrom(key, keys, i)
-	if err != nil {
-		return &ReadError{Problem: err.Error(), Err: err}
-	}
-	if in.given.OnRows != nil && keys.Records(i) > 0 && !keys.IsUnlisted(i) {
-		in.keepRow(index, 0, keys.Records(i))
-	}
-	in.rows++
 	return nil
 }
 

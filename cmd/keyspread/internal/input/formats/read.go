@@ -222,7 +222,7 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 	} else if err != nil {
 		return nil, err
 	}
-	input := &Input{Name: in.log.name, Format: f.name, Rows: in.rows, Scan: in.facts.scan, Topic: in.given.Stated.Topic()}
+	input := &Input{Name: in.log.name, Format: f.name, Rows: in.rows(), Scan: in.facts.scan, Topic: in.given.Stated.Topic()}
 	input.KeyedBy = in.columns.keyedBy(statedKey, &in.facts)
 	input.KeyConfirmed = f.name == topicFormat.name && in.keys.derived != nil && !in.keys.derived.differs
 	if in.keys.derived != nil && in.keys.derived.Field() == "" {
@@ -233,7 +233,7 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 		return nil, fmt.Errorf("%s: %w", in.log.name, ErrNoCounts)
 	case f.loadsOnly:
 		input.table = &in.loads
-		if input.Loads, err = in.loads.finish(in); err != nil {
+		if input.Loads, err = in.finishLoads(); err != nil {
 			return nil, err
 		}
 	default:
@@ -241,20 +241,33 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 			return nil, err
 		}
 		if in.columns.findsMean() {
-			return in.loadWeighted(in.listedKeys(input.Traffic.Keys))
+			return in.loadWeighted(in.counter.listedKeys(input.Traffic.Keys))
 		}
 		input.unused, input.given = in.columns.measures, in.given
 		in, input.Traffic = in.settleTime(input.Traffic)
-		input.Rows, input.otherTimes = in.rows, in.otherTimes
+		input.Rows, input.otherTimes = in.counter.rows, in.otherTimes
 		if err = in.resolve(input); err != nil {
 			err = fmt.Errorf("%s: %w", in.log.name, err)
 		}
 	}
 	input.Findings = in.log.findings
 	if err == nil && input.Traffic != nil && in.given.OnRows != nil {
-		err = in.reportRows(input)
+		err = in.counter.keyed.report(input, &in.given)
 	}
 	return input, err
+}
+
+// finishLoads returns the loads of an input without keys.
+func (in *collector) finishLoads() ([]PartitionLoads, error) {
+	all := in.loads.finish(in.given.Topic)
+	in.addWarnings()
+	if len(all) == 0 && in.origin.format == Prometheus {
+		return nil, &ReadError{Name: in.log.name, Problem: "no known metric of partitions", Fix: seriesProblem + "; " + seriesFix}
+	}
+	if len(all) == 0 {
+		return nil, in.emptyError("no partitions")
+	}
+	return all, nil
 }
 
 // RequireKeys returns a [*ReadError] if the input has only partition loads.
@@ -307,7 +320,7 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 	if key != nil && (isTopic || key.Field() == "") {
 		in.columns.derive(key)
 	}
-	in.onSample, in.columns.forSamples = use, use != nil
+	in.counter.onSample, in.columns.forSamples = use, use != nil
 	// The caller of Samples tries the key encodings itself, so it needs the text of the keys.
 	if use != nil {
 		in.keys.keepText()
@@ -393,7 +406,7 @@ func Samples(r io.Reader, name string, o Options, use func(Sample) error) ([]fin
 		return nil, err
 	}
 	in.addWarnings()
-	if in.rows == 0 {
+	if in.counter.rows == 0 {
 		return nil, &ReadError{Name: src.name, Problem: "no key,partition pairs", Fix: "pass lines such as user-7,3"}
 	}
 	return in.log.findings, nil

@@ -70,15 +70,15 @@ func readRecords(src *source, in *collector) error {
 			key = buffer
 			in.keys.derived.differs = in.keys.derived.differs || !r.Tombstone && !bytes.Equal(key, r.Key) // A tombstone has no fields.
 		}
-		readErr := in.add(&next, key, traffic.Hint{})
+		readErr := in.counter.add(&next, key, traffic.Hint{})
 		switch {
 		case readErr != nil:
 			readErr.Text = quote(key)
 			return readErr
 		case in.times.level == Replay:
-			return in.checkMemory(len(key))
+			return in.counter.checkMemory(len(key))
 		}
-		return in.fatal
+		return in.counter.fatal
 	})
 	if err != nil {
 		return err

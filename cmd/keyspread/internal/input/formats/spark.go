@@ -66,7 +66,7 @@ func readSpark(src *source, in *collector) error {
 	}
 	// A second collector detects the client, because the pairs are not part of the load.
 	pairs := newCollector(in.log.name, Options{Stated: in.given.Stated})
-	if in.onSample != nil {
+	if in.counter.onSample != nil {
 		pairs = in
 	}
 	pairs.facts.scan, pairs.facts.serialized = s.Scan, s.Scan != nil
@@ -79,19 +79,19 @@ func readSpark(src *source, in *collector) error {
 		if readErr != nil {
 			continue // addProfile reports keys that do not fit the encoding.
 		}
-		_ = pairs.add(&r, key, traffic.Hint{})
-		if pairs.fatal != nil {
-			return pairs.fatal
+		_ = pairs.counter.add(&r, key, traffic.Hint{})
+		if pairs.counter.fatal != nil {
+			return pairs.counter.fatal
 		}
 	}
-	if in.onSample != nil {
+	if in.counter.onSample != nil {
 		return nil
 	}
-	if len(pairs.totals) > 0 && len(p.Partitions) > 0 {
-		sample := &traffic.Traffic{Keys: pairs.counter.Table(), Observed: pairs.observed(p.Partitions)}
+	if len(pairs.counter.totals) > 0 && len(p.Partitions) > 0 {
+		sample := &traffic.Traffic{Keys: pairs.counter.table.Table(), Observed: pairs.counter.observed(p.Partitions, s.Scan)}
 		fit := pairs.identify(sample)
 		// The pairs are only a sample, so their misplaced share is scaled up to all records.
-		fit.misplaced = int64(float64(fit.misplaced) / float64(pairs.rows) * float64(s.Records))
+		fit.misplaced = int64(float64(fit.misplaced) / float64(pairs.counter.rows) * float64(s.Records))
 		p.Producer = fit.saved(sample.Observed)
 		in.facts.window = fit.window
 	}

@@ -3,8 +3,6 @@ package formats
 import (
 	"cmp"
 	"fmt"
-	"math/bits"
-	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -12,7 +10,6 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic/keytemplate"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
-	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file derives keys from a template, so that a user can try {merchant}:{order%8} without exporting the data again.
@@ -106,73 +103,8 @@ func (b *batch) fieldsOf(row, n int) [][]byte {
 	return b.fields[end-n : end]
 }
 
-// listedKeys returns the keys as the rows of a table list them, given the counted keys.
-func (in *collector) listedKeys(counted *keytable.Table) *keytable.Table {
-	return cmp.Or(in.labels, counted)
-}
-
 // isDerived reports whether the key of a row comes from a template. A row for the unlisted keys keeps its label.
 func (r *row) isDerived() bool { return r.values != nil && !r.isRest }
-
-// countDerived is like count for a row under a template.
-func (in *collector) countDerived(r *row, key []byte, hint traffic.Hint, at int64) (readErr *ReadError) {
-	d := in.keys.derived
-	if d.Draws() > 1 && r.isDerived() && key != nil {
-		readErr = in.divide(r, at)
-	} else {
-		readErr = in.count(r, key, hint, at)
-	}
-	if readErr != nil {
-		return readErr
-	}
-	if r.values.Time.IsZero() {
-		d.untimed++
-	}
-	if (r.counted || in.columns.reading.doubted) && (!d.onlyJoins || d.timeField >= 0) {
-		d.labels.Shrink(in.given.Memory.ForKeys() / 2) // The keys and the trace leave no room for a third full share.
-		_ = d.labels.Add(r.rawKey(), r.records, 0, "") // The same records have fitted the counter of the keys.
-	}
-	return nil
-}
-
-// divide counts the records of a row evenly under the keys that chance can give them. The first key is drawn, so that
-// neither single records nor remainders favour any key.
-func (in *collector) divide(r *row, at int64) *ReadError {
-	d := in.keys.derived
-	draws := int64(d.Draws())
-	var random rand.PCG
-	id := cmp.Or(r.values.id, uint64(in.rowNumber()))
-	random.Seed(id, id)
-	first := int64(random.Uint64() % uint64(draws))
-	parts := max(1, min(draws, r.records))
-	part, recordsLeft, bytesLeft := *r, r.records, r.bytes
-	for i := int64(0); i < parts && in.fatal == nil; i++ {
-		part.records = recordsLeft / (parts - i)
-		part.bytes = shareOf(bytesLeft, part.records, recordsLeft)
-		recordsLeft -= part.records
-		bytesLeft -= part.bytes
-		r.values.Draw = int((first + i) % draws)
-		var readErr *ReadError
-		if d.buffer, readErr = in.keys.keyOf(d.buffer, r); readErr == nil {
-			readErr = in.count(&part, d.buffer, traffic.Hint{}, at)
-		}
-		if readErr != nil {
-			readErr.fatal = i > 0 // Half a row cannot be skipped.
-			return readErr
-		}
-	}
-	return nil
-}
-
-// shareOf returns n × part / whole without an overflow. The part is at most the whole.
-func shareOf(n, part, whole int64) int64 {
-	if part == whole {
-		return n
-	}
-	high, low := bits.Mul64(uint64(n), uint64(part))
-	share, _ := bits.Div64(high, low, uint64(whole))
-	return int64(share)
-}
 
 // checkTemplate returns an error if a format cannot supply the rows that a template needs.
 func (in *collector) checkTemplate(f format) error {
@@ -183,7 +115,7 @@ func (in *collector) checkTemplate(f format) error {
 			Name: in.log.name, Problem: fmt.Sprintf("the key %s needs records, but there is only a summary", in.given.Columns.Key),
 			Fix: "give the topic or an export of its keys, or remove --key",
 		}
-	case in.onSample != nil && d != nil && d.Draws() > 1:
+	case in.counter.onSample != nil && d != nil && d.Draws() > 1:
 		return &ReadError{
 			Name: in.log.name, Problem: fmt.Sprintf("the random key %s cannot explain the partitions", d),
 			Fix: "select the key that the producer sent",
@@ -202,17 +134,17 @@ func (in *collector) checkBucket() error {
 			Fix: "export each period with its date, as in 2026-03-01T07:00:00Z",
 		}
 	}
-	if d == nil || d.Bucket() == 0 || in.rows == 0 {
+	if d == nil || d.Bucket() == 0 || in.counter.rows == 0 {
 		return nil
 	}
-	if int64(d.untimed) == in.rows {
+	if int64(d.untimed) == in.counter.rows {
 		fix := "the only field is key, so export the records with their times"
 		if in.columns.fieldNames != nil {
 			fix = "the fields are " + quoteList(in.columns.fieldNames, shownColumns) + "; if one is the time, add --columns time=NAME"
 		}
 		return &ReadError{Name: in.log.name, Problem: fmt.Sprintf("the key %s needs the field time, which is missing", d), Fix: fix}
 	}
-	if period := time.Duration(in.times.period()) * time.Second; in.counts.present && period > 0 && d.Bucket()%period != 0 {
+	if period := time.Duration(in.times.period()) * time.Second; in.counter.counts.present && period > 0 && d.Bucket()%period != 0 {
 		length := units.Duration(period)
 		return &ReadError{
 			Name: in.log.name, Problem: fmt.Sprintf("the buckets of the key %s divide the periods of %s that are counted", d, length),

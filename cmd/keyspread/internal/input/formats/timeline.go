@@ -53,11 +53,11 @@ func (in *collector) checkResolution(keys *keytable.Table) error {
 	const bucketsPerWindow = 4 // A burst as long as the window then loses at most an eighth.
 	t := in.times.timeline
 	widest := max(1, int64(cmp.Or(in.given.Windows.Window, time.Minute)/time.Second)/bucketsPerWindow)
-	if !in.times.lostTrace || t.Width <= widest || in.counts.present && t.Width <= in.times.period() {
+	if !in.times.lostTrace || t.Width <= widest || in.counter.counts.present && t.Width <= in.times.period() {
 		return nil
 	}
 	// Either the whole trace must fit with all its keys, or enough buckets.
-	factor := float64(in.rows*rowBytes) / float64(in.given.Memory.ForKeys())
+	factor := float64(in.counter.rows*rowBytes) / float64(in.given.Memory.ForKeys())
 	if s := keys.Sampling(); s != nil { // The kept keys fill from half to all of their share.
 		factor = max(factor, float64(s.Keys)/float64(max(1, keys.Len()))+2)
 	}

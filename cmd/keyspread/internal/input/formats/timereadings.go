@@ -43,24 +43,19 @@ func (in *collector) judgeTime(t *traffic.Traffic) (_ *timeReading, possible boo
 	}
 	var timed int64
 	r.span, timed = centralSpan(t.Timeline)
-	hasGaps := !in.counts.negligible(in.counts.records - timed)
+	hasGaps := !in.counter.counts.negligible(in.counter.counts.records - timed)
 	// Nothing but traffic is counted by the hour or the minute, for however long.
-	isSeries := in.counts.present && in.times.period() > 0 && !r.dates
+	isSeries := in.counter.counts.present && in.times.period() > 0 && !r.dates
 	isLong := r.span > longestSpan && !isSeries
-	isOddTrace := !in.counts.present && (r.span < shortestSpan || r.shuffled && r.span > shuffledSpan)
+	isOddTrace := !in.counter.counts.present && (r.span < shortestSpan || r.shuffled && r.span > shuffledSpan)
 	// A key that contains the time has one time by its nature.
 	isInKey := in.keys.derived != nil && in.keys.derived.timeField >= 0 || in.needsTimes()
-	describesKey := !in.times.byKey.varies && !isInKey || in.hasOnlyTotals(t.Keys)
+	describesKey := !in.times.byKey.varies && !isInKey || in.counter.hasOnlyTotals(t.Keys)
 	// In a trace, the lines of one order can really share a moment, so the column is then only in doubt.
-	r.doubtful = r.doubtful || hasGaps || isLong || isOddTrace || describesKey && !in.hasRowPerKey(t.Keys)
+	r.doubtful = r.doubtful || hasGaps || isLong || isOddTrace || describesKey && !in.counter.hasRowPerKey(t.Keys)
 	isConstant := len(t.Timeline.Records) == 1 && (t.Trace == nil || t.Trace[0].Time == t.Trace[len(t.Trace)-1].Time)
-	isNoTime := isConstant || describesKey && (in.counts.present || r.dates)
+	isNoTime := isConstant || describesKey && (in.counter.counts.present || r.dates)
 	return r, !isNoTime || in.needsTimes()
-}
-
-// hasOnlyTotals reports whether a table has one count for each key, so that any time in it describes the key.
-func (in *collector) hasOnlyTotals(keys *keytable.Table) bool {
-	return in.counts.present && in.hasRowPerKey(keys)
 }
 
 // canIgnoreTimes reports whether the caller has a use for the input if its times cannot be read.
@@ -92,7 +87,7 @@ func (in *collector) hasDateOfEachKey() bool {
 
 // needsTimes reports whether the table has no reading without times.
 func (in *collector) needsTimes() bool {
-	return in.times.level == Replay || in.unlisted > 0 || in.keys.derived != nil && in.keys.derived.Bucket() > 0
+	return in.times.level == Replay || in.counter.sums.unlisted > 0 || in.keys.derived != nil && in.keys.derived.Bucket() > 0
 }
 
 // centralSpan returns the seconds that a timeline covers without the stray records at its ends, and all its records.
@@ -127,7 +122,7 @@ func (in *collector) settleTime(t *traffic.Traffic) (*collector, *traffic.Traffi
 	for i := 1; i < len(in.times.candidates); i++ {
 		candidate := in.times.candidates[i]
 		isOutranked := candidate.minor && rivals != nil && !best.doubtful && !best.minor
-		if isOutranked || in.hasOnlyTotals(t.Keys) && !in.needsTimes() {
+		if isOutranked || in.counter.hasOnlyTotals(t.Keys) && !in.needsTimes() {
 			break
 		}
 		var r *timeReading

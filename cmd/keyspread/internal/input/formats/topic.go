@@ -86,7 +86,7 @@ func (in *collector) resolve(input *Input) error {
 	if t.Observed != nil {
 		in.explain(input, f)
 		if in.given.Newest {
-			input.Newest = in.placedNewest()
+			input.Newest = in.counter.newest.placed()
 		}
 	}
 	t.Findings = finding.Merge(in.log.findings, t.Findings, in.assumptions(input, f), traffic.KeyFindings(t.Keys))
@@ -113,8 +113,8 @@ func (in *collector) emptyToNull(t *traffic.Traffic) error {
 func (in *collector) replaceKeys(t *traffic.Traffic, counter *traffic.Counter, put func(int) (int, error)) error {
 	index, err := replaceKeys(t, counter, put)
 	if err == nil {
-		in.newest.renumber(func(i int) int { return index[i] })
-		in.keyed.renumber(func(i int) int { return index[i] })
+		in.counter.newest.renumber(func(i int) int { return index[i] })
+		in.counter.keyed.renumber(func(i int) int { return index[i] })
 	}
 	return err
 }
@@ -173,7 +173,7 @@ func (in *collector) toProfile(t *traffic.Traffic, f fit) *profile.Profile {
 	source.Findings = finding.Merge(source.Findings, in.log.findings)
 	// The digits of 42 hash differently from the 8 bytes that LongSerializer writes. The type of a column in Parquet or
 	// JSON does not tell which the producer sends.
-	if in.integerKeys() && in.given.Stated.Encoding == nil && !f.detected {
+	if in.counter.integerKeys() && in.given.Stated.Encoding == nil && !f.detected {
 		source.Findings = append(source.Findings, finding.Finding{Code: IntegerKeys})
 	}
 	if t.Observed != nil {
@@ -370,7 +370,7 @@ func (in *collector) assumptions(input *Input, f fit) (list []finding.Finding) {
 			list = append(list, finding.Finding{Code: AssumedClient, Subject: topic.Client.Name})
 		}
 	}
-	if in.integerKeys() && finding.Has(input.Profile.Sources[0].Findings, IntegerKeys) {
+	if in.counter.integerKeys() && finding.Has(input.Profile.Sources[0].Findings, IntegerKeys) {
 		list = append(list, finding.Finding{Code: IntegerKeys})
 	}
 	// If the whole keys explain the partitions, the producer hashes them whole, whatever they end in.
