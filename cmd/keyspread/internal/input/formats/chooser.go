@@ -155,7 +155,7 @@ func (cc *columnChooser) describe(index columnIndex, header []string) string {
 			continue // Many commands ignore times, so do not report the column.
 		}
 		unused = append(unused, name)
-		// The ignored column may be a count that was not recognised; see collector.finish.
+		// The ignored column may be a count that was not recognised; see doubter.finish.
 		cc.mayHaveCount = !counted && cc.selected.Count != noColumn
 	}
 	if len(unused) > 0 {

@@ -1,14 +1,11 @@
 package formats
 
 import (
-	"fmt"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file counts the rows of all formats. A reader only parses, so a check that is added here holds for every format.
@@ -17,7 +14,6 @@ import (
 type collector struct {
 	given Options // as the caller has set them, before any inference
 
-	otherTimes otherTimes
 	otherOrder bool // see disprovesGuess
 
 	log      remarks
@@ -30,6 +26,8 @@ type collector struct {
 	loads    loadTable // for formats without keys
 	bad      badLines
 	counter  rowCounter
+	judge    timeJudge
+	doubts   doubter
 }
 
 func newCollector(name string, o Options) *collector {
@@ -47,6 +45,14 @@ func newCollector(name string, o Options) *collector {
 		sums: sumRows{byLabel: map[string]int64{}}, totals: profile.Totals{}, newest: newestRecords{many: o.Newest},
 	}
 	in.counter.finder.Store(in.counter.table.Finder())
+	in.judge = timeJudge{
+		given: &in.given, log: &in.log, origin: &in.origin, facts: &in.facts,
+		keys: &in.keys, times: &in.times, columns: &in.columns, counter: &in.counter,
+	}
+	in.doubts = doubter{
+		given: &in.given, log: &in.log, origin: &in.origin, facts: &in.facts,
+		keys: &in.keys, times: &in.times, columns: &in.columns, bad: &in.bad, counter: &in.counter, judge: &in.judge,
+	}
 	return in
 }
 
@@ -76,7 +82,7 @@ func (in *collector) run(src *source, f format) error {
 	if err == nil && in.counter.rows > 0 && in.counter.counts.safeToSkip(bad) && !f.loadsOnly {
 		in.bad.first.skippable = bad
 	}
-	if in.bad.first.Field == timeColumn && (in.times.candidates != nil || f.columns && in.bad.first.skippable == 0) && !in.needsTimes() {
+	if in.bad.first.Field == timeColumn && (in.times.candidates != nil || f.columns && in.bad.first.skippable == 0) && !in.judge.needsTimes() {
 		fixes := []string{in.bad.first.Fix, "if the column is not the time, use " + in.times.flag(noColumn)}
 		in.bad.first.Fix = strings.Join(words.NonEmpty(fixes), "; ")
 	}
@@ -94,123 +100,6 @@ func (in *collector) tolerate(err *ReadError) error {
 	}
 	in.counter.counts.addBad(err)
 	return in.bad.add(err)
-}
-
-// finish returns the traffic as it was counted.
-func (in *collector) finish() (*traffic.Traffic, error) {
-	in.counter.shrink()
-	keys := in.counter.table.Table()
-	if keys.Len() == 0 && in.times.level == Replay {
-		return nil, &ReadError{Name: in.log.name, Problem: "no records with a time", Fix: traceFix}
-	} else if keys.Len() == 0 {
-		return nil, in.emptyError("no keys")
-	}
-	if in.keys.part != nil && keys.Len() == 1 && keys.Key(0) == nil { // Null keys would show a perfect balance.
-		return nil, &ReadError{Name: in.log.name, Problem: "the selector " + quote(in.keys.part.name) + " matches no key", Fix: "correct it, or remove it"}
-	}
-	if err := in.checkBucket(); err != nil {
-		return nil, err
-	}
-	if in.keys.derived != nil && in.keys.derived.labels.Len() > 0 {
-		in.counter.labels = in.keys.derived.labels.Table()
-	}
-	if in.times.candidates == nil || !in.counter.hasOnlyTotals(keys) { // Otherwise the column describes the keys, and is not used.
-		if readErr := in.checkDates(); readErr != nil {
-			return nil, readErr
-		}
-		if err := in.checkResolution(keys); err != nil && !in.hasDateOfEachKey() {
-			return nil, err
-		}
-	}
-	in.addWarnings()
-	in.warnOfPartitionNumbers(keys)
-	in.warnOfTotal(in.counter.listedKeys(keys))
-	if err := in.finishTimes(keys); err != nil {
-		return nil, err
-	}
-	if in.columns.durations {
-		in.noteDurations()
-	} else if in.columns.reading.doubted && (!in.columns.reading.onlyIfRegular || isRegular(in.counter.listedKeys(keys))) {
-		in.compareReadings(keys)
-	}
-	for _, f := range in.counter.offsets.findings() {
-		in.log.warn(f)
-	}
-	// If nearly every row has its own key and some column is ignored, the table may be the result of GROUP BY key, with
-	// a count that was not recognised. Every key would then look equally busy. Up to 2% of the rows may repeat a key,
-	// so that a few duplicates do not silence the warning. A higher share would warn about more real traces.
-	const rowsPerRepeat = 50
-	unique := keys.Len() >= minRows && int64(keys.Len()) >= in.counter.rows-in.counter.rows/rowsPerRepeat
-	if unique && in.columns.mayHaveCount && !finding.Blocked(in.log.findings) && in.times.level != Replay && in.given.Compared == nil {
-		in.log.warn(finding.Finding{Code: NoRepeats})
-	}
-	t := &traffic.Traffic{Keys: keys, KeyBucket: in.keyBucket()}
-	if len(in.times.trace) > 0 {
-		t.Trace = in.times.trace
-		t.Trace.Sort()
-	}
-	if in.times.timeline != nil && len(in.times.timeline.Records) > 0 {
-		t.Timeline = in.times.timeline
-	}
-	if len(in.counter.totals) > 0 {
-		t.Observed = in.counter.observed(in.counter.totals.Sorted(), in.facts.scan)
-	}
-	return t, nil
-}
-
-// addWarnings reports the irregular rows that were counted while reading.
-func (in *collector) addWarnings() {
-	if in.counter.seen.severalTopics {
-		in.log.warn(finding.Finding{Code: MixedExports, Severity: finding.Blocker})
-	}
-	if in.bad.skipped > 0 {
-		f := finding.Finding{Code: SkippedLines, Count: int64(in.bad.skipped)}
-		if in.counter.counts.skippedHeavy() {
-			f.Severity = finding.Blocker
-		}
-		in.log.warn(f)
-	}
-	in.warnOfSpelling()
-	in.log.warnOfRows(UncountedLines, in.counter.seen.blank, blankLines)
-	in.log.warnOfRows(QuotedNull, in.counter.seen.quotedNull, "")
-	in.log.warnOfRows(MissingValues, in.counter.seen.noBytes, missingSize)
-	in.log.warnOfRows(MissingValues, in.counter.noPartition, missingPartition)
-}
-
-// warnOfPartitionNumbers warns if the keys are exactly 0 to n-1, as in the output of kcat -f '%p\n'.
-func (in *collector) warnOfPartitionNumbers(keys *keytable.Table) {
-	// Partition numbers that are read as keys would be hashed again, and their collisions would show a skew that the
-	// topic does not have. Few topics have more than maxPartitions, so a longer sequence is more likely to be IDs from
-	// a counter.
-	const maxPartitions = 1000
-	records, _ := keys.Total()
-	n := keys.Len()
-	// There is no doubt if the user has chosen the format or the columns, if a header names the key, or if the records
-	// have partitions as well. Numbers that never repeat are a plain list of keys.
-	if in.origin.reason == "" || in.origin.header || in.columns.selected.isSet() || len(in.counter.totals) > 0 || n < 2 || n > maxPartitions ||
-		records <= int64(n) || in.keys.derived != nil {
-		return
-	}
-	var texts []string
-	for i := range n {
-		// kafka-console-consumer prints Partition:3.
-		texts = append(texts, strings.TrimPrefix(string(keys.Key(i)), "Partition:"))
-	}
-	if isSequence(texts) {
-		in.log.warn(finding.Finding{Code: KeysArePartitions, Partition: n - 1})
-	}
-}
-
-// emptyError explains why an input produced no rows.
-func (in *collector) emptyError(problem string) error {
-	err := &ReadError{Name: in.log.name, Problem: problem, Fix: "the input is empty"}
-	switch {
-	case in.bad.skipped > 0:
-		err.Fix = "bad lines skipped: " + fmt.Sprint(in.bad.skipped)
-	case in.origin.header:
-		err.Fix = "it has a header and no rows"
-	}
-	return err
 }
 
 // rows returns the number of rows that were counted. An input has either keys or loads.

@@ -2,15 +2,11 @@ package formats
 
 import (
 	"bytes"
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file guards tables of counts, in which a single row can decide the verdict. A skipped row can be the hot key,
@@ -130,54 +126,4 @@ func (c *rowCounts) mayBeTotal(rows int64) bool {
 	// first or the last row. But the largest key is also first in a sorted table with shares such as 50%, 30% and 20%,
 	// so the first row needs a longer table than the last row does.
 	return c.largestRow == 1 && rows > fewRows || c.largestRow == rows && rows > 3
-}
-
-// warnOfTotal adds a blocker if the largest row may be a total, unless the user has said that none is.
-func (in *collector) warnOfTotal(keys *keytable.Table) {
-	key, records := in.counter.counts.largestKey, in.counter.counts.largest
-	mayBeTotal := in.counter.counts.mayBeTotal(in.counter.rows)
-	if !mayBeTotal && in.counter.counts.present && in.counter.rows > int64(keys.Len()) {
-		// ROLLUP adds a row for each period, without a key. Together these rows have every record again.
-		largest := traffic.Largest(1, keys.Len(), keys.Records)[0]
-		key, records = keys.Key(largest), keys.Records(largest)
-		mayBeTotal = keys.Len() > fewRows && 2*records == in.counter.counts.records && maybeTotalLabel.Match(key)
-	}
-	if in.keys.sums.hasOnlyKeys() || !mayBeTotal {
-		return
-	}
-	f := finding.Finding{Code: TotalRow, Severity: finding.Blocker, Count: records}
-	if key != nil {
-		f.Name = partition.KeyName(string(key))
-	}
-	for _, label := range in.given.Totals {
-		f.Without += label + ","
-	}
-	in.log.warn(f)
-}
-
-// finishTimes completes the timeline of a table of counts.
-func (in *collector) finishTimes(keys *keytable.Table) error {
-	t := in.times.timeline
-	if t == nil || !in.counter.counts.present {
-		return nil
-	}
-	// With rows of otherKeys, the timeline and the keys must have the same total. If they do not, the export was cut
-	// off, for example by a limit on the rows of a download.
-	untimed, _ := keys.Total()
-	for _, records := range t.Records {
-		untimed -= records
-	}
-	if in.counter.sums.unlisted > 0 && untimed != 0 {
-		return &ReadError{
-			Name: in.log.name, Problem: fmt.Sprintf("the rows of %s and those without a time differ in their sums", otherKeys),
-			Fix: "export the whole result of the query, without a limit on its rows, and give every record a time",
-		}
-	}
-	// The count of an hour belongs to the whole hour. In the bucket of its first minute, it would look like a burst of
-	// 60 times the rate.
-	if width := in.times.period(); len(t.Records) > 1 && width > 0 && width%t.Width == 0 {
-		in.times.timeline = &traffic.Timeline{Width: width, Fine: t.Fine}
-		return in.times.timeline.Merge(t)
-	}
-	return nil
 }

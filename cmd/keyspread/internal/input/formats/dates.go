@@ -170,13 +170,6 @@ func (d *dateColumn) disprovesGuess(err *ReadError) bool {
 	return errors.Is(err, errDateOrder) && !d.settled && d.stated == eitherOrder
 }
 
-// loadInOtherOrder reads the input again after disprovesGuess.
-func (in *collector) loadInOtherOrder() (*Input, error) {
-	o := in.restarted()
-	o.dateOrder = dayFirst + monthFirst - in.times.dates.order
-	return loadAgain(in.log.name, o)
-}
-
 // A spreadsheet stores a date as the days since 1899. These are the years 2000 to 2064. As seconds, they would be a trace that
 // starts only after ten hours, and ends within another seven.
 const firstSerialDate, lastSerialDate = 36_526, 60_000
@@ -186,35 +179,3 @@ var (
 	serialDate = regexp.MustCompile(`^(3[7-9]|[45]\d)\d{3}([.,]\d+)?$`)
 	serialTime = regexp.MustCompile(`^4\d{4}[.,]\d{5,}$`)
 )
-
-const isoFix = "in the spreadsheet, give the column the format yyyy-mm-dd hh:mm:ss, and save it again"
-
-// checkDates returns an error if the times that have been read could as well be others.
-func (in *collector) checkDates() *ReadError {
-	t, d := in.times.timeline, in.times.dates
-	if t == nil || len(t.Records) == 0 || in.columns.fieldNames == nil && in.origin.format != CSV && in.origin.format != TSV {
-		return nil
-	}
-	from, to := t.Start(0), t.Start(len(t.Records)-1)
-	readErr := &ReadError{Name: in.log.name, Field: timeColumn, Fix: isoFix}
-	switch {
-	case from.Unix() >= firstSerialDate && to.Unix() <= lastSerialDate:
-		readErr.Problem = fmt.Sprintf("times such as %d seem to be a spreadsheet's serial dates, which count days and not seconds", from.Unix())
-		readErr.Fix += "; if they are seconds, subtract the first time from every row"
-	case in.hasDateOfEachKey():
-		return nil
-	case d.shortYear && to.Sub(from) >= 360*secondsPerDay*time.Second:
-		readErr.Problem = "the dates could also start with the year, which has only two digits"
-	case !d.settled && d.varies:
-		readErr.Problem = "day and month can be swapped in every date, as 03/04 can be 3 April or 4 March, and that changes the order of the rows or their gaps"
-	case !d.settled && d.first != 0:
-		in.log.note(fmt.Sprintf("%s: day and month can be swapped, which changes no load; reading the date as %s", in.log.name, from.Format("2 January 2006")))
-		return nil
-	default:
-		return nil
-	}
-	if in.times.candidates != nil && !in.needsTimes() {
-		readErr.Fix += "; if the column is not the time, use " + in.times.flag(noColumn)
-	}
-	return readErr
-}

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/keytable"
@@ -320,36 +319,6 @@ const usualPartitions = 12
 // than 5%, the loads of a sample vary as much, and rounded percentages rarely add up to exactly 100. A lower value would
 // make the user choose between readings that give the same advice.
 const tolerance = 0.05
-
-// compareReadings reports a doubted count. It is a blocker if the two readings differ in what verdicts depend on: the
-// share of the largest key, and that of the busiest partition. They always differ in the rate, which matters only to
-// those who take it from the times.
-func (in *collector) compareReadings(keys *keytable.Table) {
-	// A replay takes its rate from the times, and sampling may have omitted the other reading's hot key.
-	differ := in.times.level == Replay || keys.Sampling() != nil
-	for _, n := range append([]int{usualPartitions}, in.given.Stated.Partitions...) {
-		if differ {
-			break
-		}
-		top, busiest := largestShares(keys, n, func(i int) float64 { return float64(keys.Records(i)) })
-		otherTop, otherBusiest := largestShares(keys, n, func(i int) float64 { return in.counter.other[i] })
-		differ = !sharesAgree(n, top, busiest, otherTop, otherBusiest)
-	}
-	if !differ && (in.times.timeline == nil || len(in.times.timeline.Records) == 0) {
-		return
-	}
-	counted := in.columns.selected
-	counted.Key, counted.Tenant = "", "" // These have their own flags, which stay as they are.
-	counted.Time = in.given.Columns.Time // Pasting a guess would settle a doubt that the user has not seen.
-	counted.Count = cmp.Or(in.columns.reading.countSelector, counted.Count)
-	single := counted
-	single.Count = noColumn
-	f := finding.Finding{Code: finding.UnusedCount, Severity: finding.Note, With: counted.flags(), Without: single.flags()}
-	if differ {
-		f.Severity = finding.Blocker
-	}
-	in.log.findings = append(in.log.findings, f)
-}
 
 // sharesAgree compares two results of largestShares. A difference between small keys counts only if a partition would
 // notice it. An unreadable number gives NaN, which is within no tolerance.

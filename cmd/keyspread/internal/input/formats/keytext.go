@@ -7,7 +7,6 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -125,47 +124,5 @@ func (list *spellings) add(r *row) {
 		} else if !isInteger(text) {
 			s.others++
 		}
-	}
-}
-
-// warnOfSpelling adds the findings about keys that may not be those of the producer.
-func (in *collector) warnOfSpelling() {
-	if !in.origin.isResaved() {
-		return
-	}
-	// Excel shows the ID 4000021234567890 as 4.00002E+15, and saves it so in CSV. Many IDs then become one false hot key.
-	if in.counter.seen.rounded > 0 {
-		f := finding.Finding{Code: RoundedKeys, Count: in.counter.seen.rounded, Total: in.counter.counts.records}
-		if in.counter.seen.rounded > in.counter.counts.records/negligibleOneIn {
-			f.Severity = finding.Blocker
-		}
-		in.log.warn(f)
-	}
-	if in.given.Stated.keysAreExact() || len(in.counter.totals) > 0 || in.counter.onSample != nil { // The partitions show whether the keys are the real ones.
-		return
-	}
-	for _, s := range in.counter.spellings {
-		f := finding.Finding{Code: DecoratedKeys, Severity: finding.Blocker}
-		pattern := ""
-		switch {
-		case s.formatted*negligibleOneIn > s.rows && s.others*rowsPerOutlier < s.rows:
-			f.Variant, f.Name = numberFormat, partition.KeyName(string(s.number))
-			var plain []byte
-			if plain, pattern, _ = undress(s.number); isInteger(plain) && in.keys.derived == nil {
-				f.Other = "int64 or int32"
-			}
-		case s.padded > 0 && (in.origin.format == CSV || in.origin.format == TSV || in.origin.format == Keys && in.origin.reason != ""):
-			f.Variant, f.Name, pattern = spacesAround, partition.KeyName(string(s.paddedKey)), `^[\pZ\pC]*(.*?)[\pZ\pC]*$`
-			if s.padded <= s.records/negligibleOneIn {
-				f.Severity = finding.Warning
-			}
-		default:
-			continue
-		}
-		if pattern != "" && in.keys.derived == nil && in.keys.part == nil {
-			f.With = Columns{Key: cmp.Or(in.given.Columns.Key, OwnKey) + ":/" + pattern + "/"}.flags()
-		}
-		in.log.warn(f)
-		return
 	}
 }

@@ -8,9 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file recognises and reads a measure: a column of sizes or durations, such as total_bytes or avg_ms. A key with few
@@ -241,25 +239,4 @@ func (cc *columnChooser) selectMeasure(t table) (durations bool) {
 // findsMean reports whether this pass over the input only finds the mean of the measure that is the count.
 func (cc *columnChooser) findsMean() bool {
 	return cc.weigher != nil && cc.weigher.role == countRole && cc.given.perAmount == 0
-}
-
-// loadWeighted reads the input again, after a pass that has found the mean.
-func (in *collector) loadWeighted(keys *keytable.Table) (*Input, error) {
-	o := in.given
-	// The rows of a table such as hour,key,total_ms do not say how many records there are, and so give only proportions.
-	isTrace := !in.columns.reading.doubted && !in.counter.hasRowPerKey(keys) && !isRegular(keys) && !totalName.MatchString(spaced(in.columns.weigher.name))
-	o.asProportions = !in.counter.counts.present && !isTrace || in.columns.weigher.total == 0
-	if !o.asProportions {
-		o.perAmount = float64(in.counter.counts.records) / in.columns.weigher.total
-	}
-	return loadAgain(in.log.name, o)
-}
-
-// noteDurations adds the finding that keeps remedies which count records out of the answer.
-func (in *collector) noteDurations() {
-	f := finding.Finding{Code: finding.CountedDurations}
-	if in.columns.weigher != nil && !in.counter.counts.present {
-		f.Count = in.counter.rows
-	}
-	in.log.warn(f)
 }

@@ -204,7 +204,7 @@ func Load(r io.Reader, name string, o Options) (*Input, error) {
 		pipe.isNeeded = in.mayReadAgain
 	}
 	input, err := in.load(src, f)
-	if readErr, ok := errors.AsType[*ReadError](err); ok && readErr.Field == timeColumn && in.canIgnoreTimes() {
+	if readErr, ok := errors.AsType[*ReadError](err); ok && readErr.Field == timeColumn && in.judge.canIgnoreTimes() {
 		return in.loadWithoutTimes(readErr)
 	}
 	return input, err
@@ -237,15 +237,15 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 			return nil, err
 		}
 	default:
-		if input.Traffic, err = in.finish(); err != nil {
+		if input.Traffic, err = in.doubts.finish(); err != nil {
 			return nil, err
 		}
 		if in.columns.findsMean() {
 			return in.loadWeighted(in.counter.listedKeys(input.Traffic.Keys))
 		}
 		input.unused, input.given = in.columns.measures, in.given
-		in, input.Traffic = in.settleTime(input.Traffic)
-		input.Rows, input.otherTimes = in.counter.rows, in.otherTimes
+		in, input.Traffic, input.otherTimes = in.settleTime(input.Traffic)
+		input.Rows = in.rows()
 		if err = in.resolve(input); err != nil {
 			err = fmt.Errorf("%s: %w", in.log.name, err)
 		}
@@ -260,12 +260,12 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 // finishLoads returns the loads of an input without keys.
 func (in *collector) finishLoads() ([]PartitionLoads, error) {
 	all := in.loads.finish(in.given.Topic)
-	in.addWarnings()
+	in.doubts.addWarnings()
 	if len(all) == 0 && in.origin.format == Prometheus {
 		return nil, &ReadError{Name: in.log.name, Problem: "no known metric of partitions", Fix: seriesProblem + "; " + seriesFix}
 	}
 	if len(all) == 0 {
-		return nil, in.emptyError("no partitions")
+		return nil, in.doubts.emptyError("no partitions")
 	}
 	return all, nil
 }
@@ -405,7 +405,7 @@ func Samples(r io.Reader, name string, o Options, use func(Sample) error) ([]fin
 	if err := in.run(src, f); err != nil {
 		return nil, err
 	}
-	in.addWarnings()
+	in.doubts.addWarnings()
 	if in.counter.rows == 0 {
 		return nil, &ReadError{Name: src.name, Problem: "no key,partition pairs", Fix: "pass lines such as user-7,3"}
 	}

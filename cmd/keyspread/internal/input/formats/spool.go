@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 )
@@ -106,35 +105,4 @@ func (o *Options) reopenable(r io.Reader) io.Reader {
 	s := &spool{pipe: r, isNeeded: func() bool { return true }}
 	o.Reopen = s.reopen
 	return s
-}
-
-// mayReadAgain reports whether the columns of a table leave a question that only another pass can answer.
-func (in *collector) mayReadAgain() bool {
-	return in.origin.format == Parquet || in.columns.measures != nil || in.columns.weigher != nil || len(in.times.candidates) > 1 || in.times.dates.guessed ||
-		in.canIgnoreTimes() && in.times.timeline != nil && len(in.times.timeline.Records) > 0
-}
-
-// restarted returns the options for a pass that replaces this one, and that does not repeat its remarks.
-func (in *collector) restarted() Options {
-	o, said := in.given, slices.Clone(in.log.notes)
-	o.Progress = nil
-	o.Note = func(line string) {
-		if !slices.Contains(said, line) {
-			in.log.note(line)
-		}
-	}
-	return o
-}
-
-// loadAgain is like [Load] for an input that has been read before.
-func loadAgain(name string, o Options) (*Input, error) {
-	if o.Reopen == nil {
-		return nil, errNotKept
-	}
-	file, err := o.Reopen()
-	if err != nil {
-		return nil, &ReadError{Name: name, Problem: err.Error(), Err: err}
-	}
-	defer file.Close()
-	return Load(file, name, o)
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/traffic/keytemplate"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 )
 
@@ -122,49 +121,6 @@ func (in *collector) checkTemplate(f format) error {
 		}
 	}
 	return nil
-}
-
-// checkBucket returns an error if the rows have not shown which time bucket their records are in.
-func (in *collector) checkBucket() error {
-	d := in.keys.derived
-	// The hours 0 to 23 would pass for seconds, and a whole day would then fit into one window.
-	if d != nil && d.timeField >= 0 && d.namedBucket() > 0 && in.times.period() == 0 {
-		return &ReadError{
-			Name: in.log.name, Problem: fmt.Sprintf("the times in %s are not whole minutes", quote(d.Fields()[d.timeField])),
-			Fix: "export each period with its date, as in 2026-03-01T07:00:00Z",
-		}
-	}
-	if d == nil || d.Bucket() == 0 || in.counter.rows == 0 {
-		return nil
-	}
-	if int64(d.untimed) == in.counter.rows {
-		fix := "the only field is key, so export the records with their times"
-		if in.columns.fieldNames != nil {
-			fix = "the fields are " + quoteList(in.columns.fieldNames, shownColumns) + "; if one is the time, add --columns time=NAME"
-		}
-		return &ReadError{Name: in.log.name, Problem: fmt.Sprintf("the key %s needs the field time, which is missing", d), Fix: fix}
-	}
-	if period := time.Duration(in.times.period()) * time.Second; in.counter.counts.present && period > 0 && d.Bucket()%period != 0 {
-		length := units.Duration(period)
-		return &ReadError{
-			Name: in.log.name, Problem: fmt.Sprintf("the buckets of the key %s divide the periods of %s that are counted", d, length),
-			Fix: fmt.Sprintf("use {time/%s} or a multiple, or export shorter periods", length),
-		}
-	}
-	in.log.warnOfRows(MissingValues, d.untimed, missingTime)
-	return nil
-}
-
-// keyBucket returns the [traffic.Traffic.KeyBucket].
-func (in *collector) keyBucket() time.Duration {
-	d := in.keys.derived
-	switch {
-	case d == nil:
-		return savedBucket(in.facts.sources)
-	case d.timeField >= 0 && in.times.timeline != nil:
-		return time.Duration(max(1, in.times.period())) * time.Second // All steps below a minute are judged alike.
-	}
-	return cmp.Or(d.Bucket(), d.namedBucket())
 }
 
 // namedBucket returns the period that a field of the key is named after, or 0. An export can have the hour as a number,

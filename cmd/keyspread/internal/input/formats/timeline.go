@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file keeps when the rows were sent: in a trace while that fits in memory, and always in a timeline.
@@ -46,29 +45,6 @@ func newTimeKeeper(o *Options, log *remarks) timeKeeper {
 		tk.timeline.Fine = o.Times == Rows
 	}
 	return tk
-}
-
-// checkResolution returns an error if the buckets that have replaced a trace are too wide to show its busiest window.
-func (in *collector) checkResolution(keys *keytable.Table) error {
-	const bucketsPerWindow = 4 // A burst as long as the window then loses at most an eighth.
-	t := in.times.timeline
-	widest := max(1, int64(cmp.Or(in.given.Windows.Window, time.Minute)/time.Second)/bucketsPerWindow)
-	if !in.times.lostTrace || t.Width <= widest || in.counter.counts.present && t.Width <= in.times.period() {
-		return nil
-	}
-	// Either the whole trace must fit with all its keys, or enough buckets.
-	factor := float64(in.counter.rows*rowBytes) / float64(in.given.Memory.ForKeys())
-	if s := keys.Sampling(); s != nil { // The kept keys fill from half to all of their share.
-		factor = max(factor, float64(s.Keys)/float64(max(1, keys.Len()))+2)
-	}
-	const width = 15 // seconds; the widest that a timeline has below a minute
-	if buckets := t.Width * int64(len(t.Records)) / width; buckets <= mostBuckets && widest >= width {
-		factor = min(factor, float64(buckets*traffic.BucketBytes)/float64(in.given.Memory.ForKeys()))
-	}
-	const margin = 1.1 // The advised value must not fail by a few rows.
-	return fmt.Errorf("%s: cannot find the busiest window from %s to %s, because %w, or export a shorter period", in.log.name,
-		t.Start(0).Format(time.DateOnly), t.Start(len(t.Records)-1).Format(time.DateOnly),
-		in.given.Memory.Fits(int64(margin*max(1, factor)*float64(in.given.Memory.bytes))))
 }
 
 // keepAll keeps the times even if the caller has not asked for them, because the key changes with time.
