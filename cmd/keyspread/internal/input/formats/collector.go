@@ -1,6 +1,7 @@
 package formats
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -8,14 +9,14 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
-// This file counts the rows of all formats. A reader only parses, so a check that is added here holds for every format.
+// This file connects the parts of one pass over an input, and passes the rows of a reader through them.
 
-// A collector receives the rows of one input from any format, and tracks errors and findings.
+// A collector is what the reader of a format feeds. It owns the parts of one pass, and none of them refers back to it.
+// The parts point to each other, so a collector must not be copied.
 type collector struct {
-	given Options // as the caller has set them, before any inference
+	given Options // as the caller has set them, before any inference; no part changes them
 
-	otherOrder bool // see disprovesGuess
-
+	// Each part depends only on those above it.
 	log      remarks
 	progress progress
 	origin   origin
@@ -28,6 +29,8 @@ type collector struct {
 	counter  rowCounter
 	judge    timeJudge
 	doubts   doubter
+
+	otherOrder bool // see [dateColumn.disprovesGuess]
 }
 
 func newCollector(name string, o Options) *collector {
@@ -104,3 +107,78 @@ func (in *collector) tolerate(err *ReadError) error {
 
 // rows returns the number of rows that were counted. An input has either keys or loads.
 func (in *collector) rows() int64 { return in.counter.rows + in.loads.rows }
+
+// findKeys builds the keys of a batch and looks them up. It is safe for concurrent use.
+func (in *collector) findKeys(b *batch) {
+	in.keys.build(b)
+	in.counter.find(b)
+}
+
+// addBatch counts the rows of the next batch. It calls locate to add the position to the error of a bad row.
+func (in *collector) addBatch(b *batch, locate func(row int, err *ReadError)) error {
+	// With millions of keys, nearly every count is a cache miss. Prefetching for a group of rows lets those misses
+	// overlap. The size of the group affects only the speed.
+	const prefetched = 256
+	in.counter.seen.merge(&b.rowFacts)
+	for i := range b.rows {
+		if i%prefetched == 0 {
+			in.counter.table.Prefetch(b.hints[i:min(i+prefetched, len(b.hints))])
+		}
+		r := &b.rows[i]
+		in.counter.counts.present = in.counter.counts.present || r.counted
+		readErr := r.err
+		if readErr == nil {
+			readErr = in.counter.add(r, b.key(i), b.hints[i])
+		}
+		if readErr == nil && in.counter.fatal == nil {
+			continue
+		}
+		if readErr != nil {
+			readErr.Name = in.log.name
+			locate(i, readErr)
+			// The count of the bad row is known, and tells whether skipping the row could hide a hot key.
+			if r.counted || r.err == nil {
+				readErr.records = r.records
+			}
+		}
+		if err := in.tolerate(readErr); err != nil {
+			return err
+		}
+	}
+	in.counter.finder.Store(in.counter.table.Finder())
+	return nil
+}
+
+// checkTemplate returns an error if a format cannot supply the rows that a template needs.
+func (in *collector) checkTemplate(f format) error {
+	switch d := in.keys.derived; {
+	case d == nil && in.keys.part == nil:
+	case f.loadsOnly || f.name == ProfileFormat || f.name == Spark:
+		return &ReadError{
+			Name: in.log.name, Problem: fmt.Sprintf("the key %s needs records, but there is only a summary", in.given.Columns.Key),
+			Fix: "give the topic or an export of its keys, or remove --key",
+		}
+	case in.counter.onSample != nil && d != nil && d.Draws() > 1:
+		return &ReadError{
+			Name: in.log.name, Problem: fmt.Sprintf("the random key %s cannot explain the partitions", d),
+			Fix: "select the key that the producer sent",
+		}
+	}
+	return nil
+}
+
+// search returns the search for the producer of the keys that have been counted.
+func (in *collector) search() *producerSearch {
+	return &producerSearch{stated: in.given.Stated, encoding: in.keys.encoding, facts: &in.facts, newest: &in.counter.newest}
+}
+
+// resolver returns the resolver for the keys that have been counted.
+func (in *collector) resolver() *resolver {
+	coverage := &coverageCheck{
+		given: &in.given, log: &in.log, origin: &in.origin, facts: &in.facts, keys: &in.keys, columns: &in.columns, counter: &in.counter,
+	}
+	return &resolver{
+		given: &in.given, log: &in.log, facts: &in.facts, keys: &in.keys, counter: &in.counter,
+		search: in.search(), coverage: coverage, ignoresPartitions: in.columns.selected.Partition == noColumn,
+	}
+}

@@ -159,10 +159,21 @@ type listing struct {
 	ids           int64 // keys with a digit
 }
 
-func (in *collector) newListing(keys *keytable.Table, restRow int) listing {
-	keys = in.counter.listedKeys(keys)
-	if in.counter.labels != nil && restRow >= 0 {
-		restRow = indexOfKey(keys, []byte(in.counter.sums.restName))
+// A coverageCheck finds the coverage of a counted table, and adds the remainder to its traffic.
+type coverageCheck struct {
+	given   *Options
+	log     *remarks
+	origin  *origin
+	facts   *topicFacts
+	keys    *keyBuilder
+	columns *columnChooser
+	counter *rowCounter
+}
+
+func (c *coverageCheck) newListing(keys *keytable.Table, restRow int) listing {
+	keys = c.counter.listedKeys(keys)
+	if c.counter.labels != nil && restRow >= 0 {
+		restRow = indexOfKey(keys, []byte(c.counter.sums.restName))
 	}
 	l := listing{smallest: math.MaxInt64}
 	for i := range keys.Len() {
@@ -193,38 +204,38 @@ func (l listing) mayBeCut() bool {
 }
 
 // shownCoverage returns the finding for what a table shows of its coverage, and the index of its row of the rest, or -1.
-func (in *collector) shownCoverage(t *traffic.Traffic) (f finding.Finding, restRow int) {
-	restRow = indexOfKey(t.Keys, in.counter.sums.restKey)
-	l := in.newListing(t.Keys, restRow)
+func (c *coverageCheck) shownCoverage(t *traffic.Traffic) (f finding.Finding, restRow int) {
+	restRow = indexOfKey(t.Keys, c.counter.sums.restKey)
+	l := c.newListing(t.Keys, restRow)
 	if l.records == 0 {
 		restRow = -1
-		l = in.newListing(t.Keys, restRow)
+		l = c.newListing(t.Keys, restRow)
 	}
-	f = finding.Finding{Code: finding.Coverage, Subject: in.log.name, Count: l.keys}
+	f = finding.Finding{Code: finding.Coverage, Subject: c.log.name, Count: l.keys}
 	all, _ := t.Keys.Total()
 	listed := float64(l.records) / float64(all)
 	isSure := true
 	if restRow >= 0 {
-		f.Name = partition.KeyName(in.counter.sums.restName)
+		f.Name = partition.KeyName(c.counter.sums.restName)
 		// Among IDs, a word in the last row is no key, if a sorted table would have had it further up.
 		isAppended := restRow == t.Keys.Len()-1 && all-l.records > l.smallest && 2*l.ids > l.keys && l.smallest > 1
-		isSure = isAppended || isMarkedLabel(in.counter.sums.restName) || in.counter.sums.restIsSum
+		isSure = isAppended || isMarkedLabel(c.counter.sums.restName) || c.counter.sums.restIsSum
 	}
 	low, high := 1.0, 1.0
 	switch {
 	// Percentages per period or per tenant add up to a multiple of 100.
-	case in.columns.reading.shares.perRecord > 0 && in.counter.hasRowPerKey(t.Keys):
+	case c.columns.reading.shares.perRecord > 0 && c.counter.hasRowPerKey(t.Keys):
 		f.Variant = finding.ByPercentages
-		low, high = in.columns.reading.shares.coverage(all, in.counter.rows)
-	case in.statedTotal(all) > 0:
+		low, high = c.columns.reading.shares.coverage(all, c.counter.rows)
+	case c.statedTotal(all) > 0:
 		f.Variant = finding.ByTotal
-		low = float64(all) / float64(in.statedTotal(all))
+		low = float64(all) / float64(c.statedTotal(all))
 		high = low
-	case t.Rate > 0 && in.given.Rate > 0 && restRow < 0:
+	case t.Rate > 0 && c.given.Rate > 0 && restRow < 0:
 		f.Variant = finding.ByRates
-		low = t.Rate / in.given.Rate
+		low = t.Rate / c.given.Rate
 		high = max(1, low) // The list may be complete, and the peak a what-if.
-	case restRow < 0 && l.mayBeCut() && !in.counter.counts.hasSingle && in.counter.sums.unlisted == 0:
+	case restRow < 0 && l.mayBeCut() && !c.counter.counts.hasSingle && c.counter.sums.unlisted == 0:
 		return f, restRow
 	}
 	if math.Abs(low-1) <= tolerance {
@@ -251,8 +262,8 @@ var grandTotal = regexp.MustCompile(`(?i)^\PL*(grand)?\PL?totals?\PL*$`)
 
 // statedTotal returns the records in the row of the total, or 0. A row with fewer records than the keys is a subtotal,
 // unless its label says otherwise.
-func (in *collector) statedTotal(records int64) (total int64) {
-	for label, n := range in.counter.sums.byLabel {
+func (c *coverageCheck) statedTotal(records int64) (total int64) {
+	for label, n := range c.counter.sums.byLabel {
 		if n >= records || grandTotal.MatchString(label) {
 			total = max(total, n)
 		}
@@ -261,68 +272,63 @@ func (in *collector) statedTotal(records int64) (total int64) {
 }
 
 // cover adds the remainder to the traffic of a table of counts, with a finding that says where it comes from.
-func (in *collector) cover(input *Input) (err error) {
+func (c *coverageCheck) cover(input *Input) (err error) {
 	t := input.Traffic
-	if in.origin.format == ProfileFormat && in.facts.scan == nil {
-		return in.coverProfile(t)
+	if c.origin.format == ProfileFormat && c.facts.scan == nil {
+		return c.coverProfile(t)
 	}
-	if !in.counter.counts.present || in.times.level == Replay {
-		return in.refuseCoverage()
+	if !c.counter.counts.present || c.given.Times == Replay {
+		return c.refuseCoverage()
 	}
-	if in.columns.reading.areRates && in.counter.hasRowPerKey(t.Keys) {
-		t.Rate = float64(in.counter.counts.records) / in.columns.reading.scale
+	if c.columns.reading.areRates && c.counter.hasRowPerKey(t.Keys) {
+		t.Rate = float64(c.counter.counts.records) / c.columns.reading.scale
 	}
-	if in.counter.counts.records == 0 || finding.Has(in.log.findings, TotalRow) { // Nothing adds up until a total is settled.
+	if c.counter.counts.records == 0 || finding.Has(c.log.findings, TotalRow) { // Nothing adds up until a total is settled.
 		return nil
 	}
-	f, restRow := in.shownCoverage(t)
+	f, restRow := c.shownCoverage(t)
 	switch {
-	case in.given.Coverage > 0:
-		return in.coverAsStated(t, f, restRow)
+	case c.given.Coverage > 0:
+		return c.coverAsStated(t, f, restRow)
 	case f.Value > 1:
-		return in.excessError(f)
-	case f.Value == 1, f.Value == 0 && in.given.Complete:
+		return c.excessError(f)
+	case f.Value == 1, f.Value == 0 && c.given.Complete:
 		return nil
 	case f.Value == 0:
 		input.Assumption = &f
 		// A remainder only evens out the load, so it changes nothing for keys that are even already.
-		if in.isUneven(t.Keys) {
-			in.log.warn(f)
+		if c.isUneven(t.Keys) {
+			c.log.warn(f)
 		}
 		return nil
 	case f.Severity < finding.Blocker:
-		in.doubtEvenness(&f, t.Keys, restRow)
-		err = in.addRemainder(t, f.Value, restRow)
+		c.doubtEvenness(&f, t.Keys, restRow)
+		err = c.addRemainder(t, f.Value, restRow)
 	case f.Limit < 1:
-		err = in.addRemainder(t, f.Limit, restRow)
-	case in.readingsAgree(t.Keys, f.Value, restRow):
+		err = c.addRemainder(t, f.Limit, restRow)
+	case c.readingsAgree(t.Keys, f.Value, restRow):
 		f.Severity = finding.Note
 	}
-	in.log.warn(f)
+	c.log.warn(f)
 	return err
 }
 
 // doubtEvenness adds to a finding that the list ends too early for the remainder to be nearly even. The top 10 of 60
 // stores end at 2%, and a few more such stores on one of 24 partitions would double its load.
-func (in *collector) doubtEvenness(f *finding.Finding, keys *keytable.Table, restRow int) {
+func (c *coverageCheck) doubtEvenness(f *finding.Finding, keys *keytable.Table, restRow int) {
 	// Keys with a fifth of a partition's mean load give that load a standard deviation of up to 45%, and typical tails,
 	// which fall off, about half of that. That is the reserve of a plan.
 	const ofPartition = 0.2
-	l := in.newListing(keys, restRow)
+	l := c.newListing(keys, restRow)
 	share := f.Value * float64(l.smallest) / float64(l.records)
-	if min(share, 1-f.Value)*float64(in.strictestCount()) > ofPartition && l.mayBeCut() {
+	if min(share, 1-f.Value)*float64(c.given.Stated.strictestCount()) > ofPartition && l.mayBeCut() {
 		f.Severity, f.Total = finding.Warning, int64(math.Round(1/min(share, 1-f.Value)))
 	}
 }
 
-// strictestCount returns the highest of the stated and the usual partition counts, at which a key stands out most.
-func (in *collector) strictestCount() int {
-	return slices.Max(append([]int{usualPartitions}, in.given.Stated.Partitions...))
-}
-
 // readingsAgree reports whether a coverage leaves the largest key and the busiest partition about as they are listed.
-func (in *collector) readingsAgree(keys *keytable.Table, coverage float64, restRow int) bool {
-	n := in.strictestCount()
+func (c *coverageCheck) readingsAgree(keys *keytable.Table, coverage float64, restRow int) bool {
+	n := c.given.Stated.strictestCount()
 	top, busiest := largestShares(keys, n, func(i int) float64 { return float64(keys.Records(i)) })
 	otherTop, otherBusiest := largestShares(keys, n, func(i int) float64 {
 		if i == restRow {
@@ -334,20 +340,20 @@ func (in *collector) readingsAgree(keys *keytable.Table, coverage float64, restR
 }
 
 // isUneven reports whether the busiest partition stands out.
-func (in *collector) isUneven(keys *keytable.Table) bool {
-	n := in.strictestCount()
+func (c *coverageCheck) isUneven(keys *keytable.Table) bool {
+	n := c.given.Stated.strictestCount()
 	_, busiest := largestShares(keys, n, func(i int) float64 { return float64(keys.Records(i)) })
 	return busiest*float64(n) > benchmetrics.UnevenImbalance
 }
 
 // coverAsStated applies Options.Coverage in place of what the table shows, which f describes.
-func (in *collector) coverAsStated(t *traffic.Traffic, f finding.Finding, restRow int) error {
-	if in.given.Coverage == 1 {
+func (c *coverageCheck) coverAsStated(t *traffic.Traffic, f finding.Finding, restRow int) error {
+	if c.given.Coverage == 1 {
 		return nil
 	}
-	isNear := func(shown, within float64) bool { return math.Abs(in.given.Coverage-shown) <= within*shown }
+	isNear := func(shown, within float64) bool { return math.Abs(c.given.Coverage-shown) <= within*shown }
 	stated := finding.Finding{
-		Code: finding.Coverage, Severity: finding.Note, Count: f.Count, Name: f.Name, Value: in.given.Coverage,
+		Code: finding.Coverage, Severity: finding.Note, Count: f.Count, Name: f.Name, Value: c.given.Coverage,
 		Variant: finding.ByUser,
 	}
 	// A suggested coverage has four digits. The exact one keeps the total of a table that has a row of the rest.
@@ -358,47 +364,47 @@ func (in *collector) coverAsStated(t *traffic.Traffic, f finding.Finding, restRo
 	if f.Variant != "" && f.Variant != finding.ByRates && !isNear(f.Value, tolerance) && !isNear(f.Limit, tolerance) {
 		stated.Severity, stated.Limit = finding.Warning, f.Value
 	}
-	in.doubtEvenness(&stated, t.Keys, restRow)
-	in.log.warn(stated)
-	return in.addRemainder(t, stated.Value, restRow)
+	c.doubtEvenness(&stated, t.Keys, restRow)
+	c.log.warn(stated)
+	return c.addRemainder(t, stated.Value, restRow)
 }
 
 // coverProfile lets Options.Coverage settle what was left open when a table was saved.
-func (in *collector) coverProfile(t *traffic.Traffic) error {
+func (c *coverageCheck) coverProfile(t *traffic.Traffic) error {
 	switch {
-	case in.given.Coverage == 0:
+	case c.given.Coverage == 0:
 		return nil
-	case t.Keys.HasRemainder() || len(in.facts.sources) > 1:
+	case t.Keys.HasRemainder() || len(c.facts.sources) > 1:
 		return errors.New("this profile is merged, or has its remainder already; give the coverage with each original table")
 	}
-	source := &in.facts.sources[0]
+	source := &c.facts.sources[0]
 	f, _ := finding.Find(source.Findings, finding.Coverage)
 	source.Findings = slices.DeleteFunc(source.Findings, func(saved finding.Finding) bool { return saved == f })
-	restRow := restRowOf(t.Keys, f, in.keys.encoding)
-	f.Count = in.newListing(t.Keys, restRow).keys
-	return in.coverAsStated(t, f, restRow)
+	restRow := restRowOf(t.Keys, f, c.keys.encoding)
+	f.Count = c.newListing(t.Keys, restRow).keys
+	return c.coverAsStated(t, f, restRow)
 }
 
 // ErrNoCounts is the error for a coverage of an input that is not a table of counts.
 var ErrNoCounts = errors.New("a coverage applies only to a table of keys with their counts, rates or shares; remove it")
 
-func (in *collector) refuseCoverage() error {
+func (c *coverageCheck) refuseCoverage() error {
 	switch {
-	case in.given.Coverage == 0:
+	case c.given.Coverage == 0:
 		return nil
-	case in.columns.mayHaveCount:
+	case c.columns.mayHaveCount:
 		return fmt.Errorf("%w, or choose the count with --columns count=NAME", ErrNoCounts)
 	}
 	return ErrNoCounts
 }
 
 // excessError reports a coverage above 100%.
-func (in *collector) excessError(f finding.Finding) error {
+func (c *coverageCheck) excessError(f finding.Finding) error {
 	const asWeights = "add --coverage 100% if it lists every key and only the proportions matter"
 	switch sum := units.FormatPercent(f.Value); f.Variant {
 	case finding.ByRates:
 		return fmt.Errorf("its rates add up to %s, which is %s of the topic's rate of %s; correct that rate, or %s",
-			units.FormatRate(f.Value*in.given.Rate), sum, units.FormatRate(in.given.Rate), asWeights)
+			units.FormatRate(f.Value*c.given.Rate), sum, units.FormatRate(c.given.Rate), asWeights)
 	case finding.ByTotal:
 		return fmt.Errorf("its keys add up to %s of its total; remove any subtotals, or %s", sum, asWeights)
 	default:
@@ -407,9 +413,9 @@ func (in *collector) excessError(f finding.Finding) error {
 	}
 }
 
-func (in *collector) addRemainder(t *traffic.Traffic, coverage float64, restRow int) error {
+func (c *coverageCheck) addRemainder(t *traffic.Traffic, coverage float64, restRow int) error {
 	// Placeholder keys would spread the remainder over all partitions, although {customer%8} has only eight keys.
-	if d := in.keys.derived; d != nil && !slices.ContainsFunc(d.Fields(), d.Contains) {
+	if d := c.keys.derived; d != nil && !slices.ContainsFunc(d.Fields(), d.Contains) {
 		return fmt.Errorf("the key %s is unknown for the traffic that the table does not list; export all keys", d)
 	}
 	whole, err := withRemainder(*t, coverage, restRow)
@@ -417,7 +423,7 @@ func (in *collector) addRemainder(t *traffic.Traffic, coverage float64, restRow 
 		return err
 	}
 	*t = *whole
-	in.counter.keyed.renumber(func(i int) int {
+	c.counter.keyed.renumber(func(i int) int {
 		switch {
 		case i == restRow:
 			return -1

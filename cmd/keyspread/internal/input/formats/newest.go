@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"time"
-
-	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 // This file keeps the newest records of each partition. A topic holds old records long after its producers have
@@ -108,46 +106,4 @@ func (nr *newestRecords) renumber(index func(int) int) {
 			nr.lists[p][i].key = index(r.key)
 		}
 	}
-}
-
-// stillWrittenFor reports whether the newest records are placed for an earlier partition count. If the topic had
-// simply grown, that placement would have stopped.
-func (in *collector) stillWrittenFor(earlier []int, t *traffic.Traffic, f fit) bool {
-	// Suppose that a topic has grown from 12 to 18 partitions. Old records that were placed for 12 are harmless. But if
-	// a producer still hashes for 12, a plan for 18 would be wrong. The time of the change is unknown, so the code
-	// estimates how many records of each partition are certainly later, and looks only at those.
-	isCurrent := in.placer(t, f, []int{f.Partitions})
-	isEarlier := in.placer(t, f, earlier)
-	current := make([]float64, len(in.counter.newest.lists)) // records by partition
-	var added float64                                        // records on the added partitions
-	previous := slices.Max(earlier)
-	var loads []traffic.Load
-	for i := range t.Keys.Len() {
-		loads = t.AppendKeyLoads(loads[:0], i)
-		for _, l := range loads {
-			records := float64(l.Records + t.Keys.Extra(i).Records/int64(len(loads)))
-			if l.Partition >= previous {
-				added += records
-			} else if l.Partition < len(current) && len(t.Keys.Key(i)) > 0 && isCurrent(i, l.Partition) {
-				current[l.Partition] += records
-			}
-		}
-	}
-
-	// The added partitions give a lower bound on the share of the records since the change. Half of it allows for noise.
-	total, _ := t.Keys.Total()
-	recent := added / float64(total) / 2
-	var seen, stale int
-	for p, list := range in.counter.newest.lists {
-		for _, r := range last(list, min(minNewest, int(recent*current[p]))) {
-			seen++
-			if !isCurrent(r.key, p) && isEarlier(r.key, p) {
-				stale++
-			}
-		}
-	}
-	// Producers learn of new partitions at different times (metadata.max.age.ms), and the estimate above is rough. So a
-	// few stale records, or one in 50, prove nothing. Lower limits would block topics that have simply grown.
-	const few, recordsPerStale = 3, 50
-	return stale > max(few, seen/recordsPerStale)
 }

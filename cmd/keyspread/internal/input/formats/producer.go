@@ -49,28 +49,36 @@ type pair struct {
 	partition int
 }
 
+// A producerSearch finds the client, the key encoding and the partition count that explain the partitions of the keys.
+type producerSearch struct {
+	stated   Settings
+	encoding partition.KeyEncoding // already applied to the counted keys
+	facts    *topicFacts
+	newest   *newestRecords
+}
+
 // identify finds the producer of traffic that has Observed.
-func (in *collector) identify(t *traffic.Traffic) fit {
+func (s *producerSearch) identify(t *traffic.Traffic) fit {
 	o := t.Observed
 	if !o.Keys.Known() {
-		return in.identifyFromTotals(t)
+		return s.identifyFromTotals(t)
 	}
 	var pairs []pair
 	for _, i := range sampleKeys(t.Keys) {
 		for _, l := range t.AppendKeyLoads(nil, i) {
-			pairs = append(pairs, pair{in.keys.encoding.Text(t.Keys.Key(i)), l.Partition})
+			pairs = append(pairs, pair{s.encoding.Text(t.Keys.Key(i)), l.Partition})
 		}
 	}
 	f := fit{known: true}
-	f.Topic, f.detected = in.detect(pairs, o.Partitions)
+	f.Topic, f.detected = s.detect(pairs, o.Partitions)
 	if !f.detected {
-		f.Topic = in.guess(pairs, o)
+		f.Topic = s.guess(pairs, o)
 	}
 	// The keys may be windowed keys of Kafka Streams. That is worth trying even after a detection, if the detected
 	// client fails on most pairs: the detector can find a weak hash by accident in keys that differ only in their
 	// windows.
 	if !f.detected || 2*len(unexplained(f.Topic, pairs)) > len(pairs) {
-		if windowed, ok := in.identifyWindowed(t, pairs); ok {
+		if windowed, ok := s.identifyWindowed(t, pairs); ok {
 			f = windowed
 			pairs = f.window.innerPairs(pairs)
 		}
@@ -80,25 +88,25 @@ func (in *collector) identify(t *traffic.Traffic) fit {
 	if f.detected {
 		// Kafka does not move records when partitions are added. Records that fit an earlier count are therefore not
 		// misplaced, unless a producer still writes for that count.
-		if earlier := earlierCounts(f.Topic, pairs); earlier != nil && !in.stillWrittenFor(earlier, t, f) {
+		if earlier := earlierCounts(f.Topic, pairs); earlier != nil && !s.stillWrittenFor(earlier, t, f) {
 			counts = append(counts, earlier...)
 			f.grownFrom = slices.Min(earlier)
 		}
 	}
 	// A scan can tell null from empty, but exports often write both as an empty field. Without a detected client, the
 	// partitions are no evidence either way.
-	f.emptyIsNull = in.facts.scan == nil && f.detected && in.emptyKeyIsElsewhere(t, f, counts)
-	f.misplaced = in.countMisplaced(t, f, counts)
+	f.emptyIsNull = s.facts.scan == nil && f.detected && s.emptyKeyIsElsewhere(t, f, counts)
+	f.misplaced = s.countMisplaced(t, f, counts)
 	return f
 }
 
 // emptyKeyIsElsewhere reports whether a good part of the records with the empty key are not where f hashes it.
-func (in *collector) emptyKeyIsElsewhere(t *traffic.Traffic, f fit, counts []int) bool {
+func (s *producerSearch) emptyKeyIsElsewhere(t *traffic.Traffic, f fit, counts []int) bool {
 	i := indexOfKey(t.Keys, []byte{})
 	if i < 0 {
 		return false
 	}
-	places := in.placer(t, f, counts)
+	places := s.placer(t, f, counts)
 	var elsewhere int64
 	for _, l := range t.AppendKeyLoads(nil, i) {
 		if !places(i, l.Partition) {
@@ -121,8 +129,8 @@ func indexOfKey(keys *keytable.Table, key []byte) int {
 }
 
 // identifyFromTotals handles a profile. It has a producer, unless its input was too small to identify one.
-func (in *collector) identifyFromTotals(t *traffic.Traffic) fit {
-	if p := in.facts.producer; p != nil {
+func (s *producerSearch) identifyFromTotals(t *traffic.Traffic) fit {
+	if p := s.facts.producer; p != nil {
 		f := fit{known: true, misplaced: p.Misplaced, grownFrom: p.GrownFrom}
 		f.Topic, _ = p.Topic() // It was checked when the profile was read.
 		f.detected = t.Observed.Stray(p.Misplaced)
@@ -131,13 +139,13 @@ func (in *collector) identifyFromTotals(t *traffic.Traffic) fit {
 	// Explains reads the partition count from Observed, so each candidate's count is set there for the moment.
 	lowest := t.Observed.Partitions
 	defer func() { t.Observed.Partitions = lowest }()
-	for _, topic := range in.candidates(lowest) {
+	for _, topic := range s.candidates(lowest) {
 		t.Observed.Partitions = topic.Partitions
 		if t.Explains(topic) {
 			return fit{Topic: topic}
 		}
 	}
-	return fit{Topic: in.fallback(lowest, len(t.Observed.Loads), t.Keys.Len())}
+	return fit{Topic: s.fallback(lowest, len(t.Observed.Loads), t.Keys.Len())}
 }
 
 // detectionKeys is the number of keys used to detect the client. A few dozen identify one client. More are needed to
@@ -162,17 +170,17 @@ func sampleKeys(keys *keytable.Table) (sample []int) {
 }
 
 // detect returns the client that explains the most pairs, if it beats chance. The topic has at least lowest partitions.
-func (in *collector) detect(pairs []pair, lowest int) (_ partition.Topic, found bool) {
+func (s *producerSearch) detect(pairs []pair, lowest int) (_ partition.Topic, found bool) {
 	highest := profile.MaxPartitions
 	// The first attempt uses the keys as they were counted. The second attempt also tries the other encodings, because
 	// the key 42 in a file may have been hashed as text, as an int32 or as an int64. The keys of a scan are already the
 	// producer's bytes, so there the second attempt fixes the partition count instead.
-	own := []partition.KeyEncoding{in.keys.encoding}
+	own := []partition.KeyEncoding{s.encoding}
 	attempts := []*detect.Detector{detect.New(nil, own, nil), detect.New(nil, nil, nil)}
-	if in.facts.serialized { // Any count shows that a topic has grown, but the known count needs fewer keys.
+	if s.facts.serialized { // Any count shows that a topic has grown, but the known count needs fewer keys.
 		highest = lowest
 		attempts[1] = detect.New(nil, own, []int{highest})
-	} else if in.keys.encoding == partition.Raw {
+	} else if s.encoding == partition.Raw {
 		attempts = attempts[1:]
 	}
 	for _, detector := range attempts {
@@ -194,24 +202,24 @@ func (in *collector) detect(pairs []pair, lowest int) (_ partition.Topic, found 
 }
 
 // guess returns the first candidate that explains nearly all pairs. It serves samples that are too small for detect.
-func (in *collector) guess(pairs []pair, o *traffic.Observed) partition.Topic {
-	for _, topic := range in.candidates(o.Partitions) {
+func (s *producerSearch) guess(pairs []pair, o *traffic.Observed) partition.Topic {
+	for _, topic := range s.candidates(o.Partitions) {
 		if len(unexplained(topic, pairs)) <= len(pairs)/negligibleOneIn {
 			return topic
 		}
 	}
-	return in.fallback(o.Partitions, len(o.Loads), len(pairs))
+	return s.fallback(o.Partitions, len(o.Loads), len(pairs))
 }
 
 // candidates lists the stated clients and the default partitioners, at each plausible partition count.
-func (in *collector) candidates(lowest int) (list []partition.Topic) {
+func (s *producerSearch) candidates(lowest int) (list []partition.Topic) {
 	defaults := slices.DeleteFunc(partition.Clients(), func(c *partition.Client) bool {
-		return !c.Default || c.System != "Kafka" || in.facts.scan == nil // A few keys would fit one of them by chance.
+		return !c.Default || c.System != "Kafka" || s.facts.scan == nil // A few keys would fit one of them by chance.
 	})
-	for _, client := range slices.Concat(in.given.Stated.Clients, []*partition.Client{java()}, defaults) {
-		for _, n := range in.likelyCounts(lowest) {
+	for _, client := range slices.Concat(s.stated.Clients, []*partition.Client{java()}, defaults) {
+		for _, n := range s.likelyCounts(lowest) {
 			if !client.IgnoresKey() && client.Allows(n) == nil {
-				list = append(list, partition.Topic{Client: client, Encoding: in.keys.encoding, Partitions: n})
+				list = append(list, partition.Topic{Client: client, Encoding: s.encoding, Partitions: n})
 			}
 		}
 	}
@@ -219,11 +227,11 @@ func (in *collector) candidates(lowest int) (list []partition.Topic) {
 }
 
 // likelyCounts lists the partition counts that the topic is likely to have, the stated ones first.
-func (in *collector) likelyCounts(lowest int) []int {
-	if in.facts.scan != nil {
+func (s *producerSearch) likelyCounts(lowest int) []int {
+	if s.facts.scan != nil {
 		return []int{lowest}
 	}
-	counts := slices.DeleteFunc(slices.Sorted(slices.Values(in.given.Stated.Partitions)), func(n int) bool { return n < lowest })
+	counts := slices.DeleteFunc(slices.Sorted(slices.Values(s.stated.Partitions)), func(n int) bool { return n < lowest })
 	if lowest > 1 || len(counts) == 0 { // Avoid a count of 1, which every client would match.
 		counts = append(counts, lowest)
 	}
@@ -231,8 +239,8 @@ func (in *collector) likelyCounts(lowest int) []int {
 }
 
 // fallback returns the topic to assume if no candidate fits, given the numbers of used partitions and of keys.
-func (in *collector) fallback(lowest, used, keys int) partition.Topic {
-	topic := partition.Topic{Client: in.given.Stated.Topic().Client, Encoding: in.keys.encoding, Partitions: in.likelyCounts(lowest)[0]}
+func (s *producerSearch) fallback(lowest, used, keys int) partition.Topic {
+	topic := partition.Topic{Client: s.stated.Topic().Client, Encoding: s.encoding, Partitions: s.likelyCounts(lowest)[0]}
 	if topic.Client.IgnoresKey() {
 		topic.Client = java()
 	}
@@ -304,10 +312,10 @@ func earlierCounts(topic partition.Topic, pairs []pair) (counts []int) {
 }
 
 // placer returns a function that reports whether f can put a key of t on a partition, at any of the counts.
-func (in *collector) placer(t *traffic.Traffic, f fit, counts []int) func(key, partition int) bool {
+func (s *producerSearch) placer(t *traffic.Traffic, f fit, counts []int) func(key, partition int) bool {
 	client := f.Client.ForEncoding(f.Encoding)
 	counts = slices.DeleteFunc(slices.Clone(counts), func(n int) bool { return client.Allows(n) != nil })
-	convert := !f.Encoding.Equal(in.keys.encoding)
+	convert := !f.Encoding.Equal(s.encoding)
 	buffer := []byte{} // A nil key would be the null key.
 	return func(i, p int) bool {
 		key := t.Keys.Key(i)
@@ -316,7 +324,7 @@ func (in *collector) placer(t *traffic.Traffic, f fit, counts []int) func(key, p
 			return true
 		}
 		if convert {
-			buffer, _ = f.Encoding.AppendKey(buffer[:0], in.keys.encoding.Text(key)) // An invalid key counts as misplaced.
+			buffer, _ = f.Encoding.AppendKey(buffer[:0], s.encoding.Text(key)) // An invalid key counts as misplaced.
 			key = buffer
 		}
 		key = key[:max(0, len(key)-f.window.size)]
@@ -326,9 +334,9 @@ func (in *collector) placer(t *traffic.Traffic, f fit, counts []int) func(key, p
 
 // countMisplaced counts the records that f would not have put on their partitions at any of the counts. It looks at
 // every key, because a partitioner may treat only the hottest one specially.
-func (in *collector) countMisplaced(t *traffic.Traffic, f fit, counts []int) int64 {
+func (s *producerSearch) countMisplaced(t *traffic.Traffic, f fit, counts []int) int64 {
 	var records, bytes int64
-	places := in.placer(t, f, counts)
+	places := s.placer(t, f, counts)
 	var loads []traffic.Load
 	for i := range t.Keys.Len() {
 		loads = t.AppendKeyLoads(loads[:0], i)
@@ -356,4 +364,46 @@ func (in *collector) countMisplaced(t *traffic.Traffic, f fit, counts []int) int
 func asRecords(t *traffic.Traffic, bytes int64) int64 {
 	records, total := t.Keys.Total()
 	return int64(float64(bytes) / float64(max(1, total)) * float64(records))
+}
+
+// stillWrittenFor reports whether the newest records are placed for an earlier partition count. If the topic had
+// simply grown, that placement would have stopped.
+func (s *producerSearch) stillWrittenFor(earlier []int, t *traffic.Traffic, f fit) bool {
+	// Suppose that a topic has grown from 12 to 18 partitions. Old records that were placed for 12 are harmless. But if
+	// a producer still hashes for 12, a plan for 18 would be wrong. The time of the change is unknown, so the code
+	// estimates how many records of each partition are certainly later, and looks only at those.
+	isCurrent := s.placer(t, f, []int{f.Partitions})
+	isEarlier := s.placer(t, f, earlier)
+	current := make([]float64, len(s.newest.lists)) // records by partition
+	var added float64                               // records on the added partitions
+	previous := slices.Max(earlier)
+	var loads []traffic.Load
+	for i := range t.Keys.Len() {
+		loads = t.AppendKeyLoads(loads[:0], i)
+		for _, l := range loads {
+			records := float64(l.Records + t.Keys.Extra(i).Records/int64(len(loads)))
+			if l.Partition >= previous {
+				added += records
+			} else if l.Partition < len(current) && len(t.Keys.Key(i)) > 0 && isCurrent(i, l.Partition) {
+				current[l.Partition] += records
+			}
+		}
+	}
+
+	// The added partitions give a lower bound on the share of the records since the change. Half of it allows for noise.
+	total, _ := t.Keys.Total()
+	recent := added / float64(total) / 2
+	var seen, stale int
+	for p, list := range s.newest.lists {
+		for _, r := range last(list, min(minNewest, int(recent*current[p]))) {
+			seen++
+			if !isCurrent(r.key, p) && isEarlier(r.key, p) {
+				stale++
+			}
+		}
+	}
+	// Producers learn of new partitions at different times (metadata.max.age.ms), and the estimate above is rough. So a
+	// few stale records, or one in 50, prove nothing. Lower limits would block topics that have simply grown.
+	const few, recordsPerStale = 3, 50
+	return stale > max(few, seen/recordsPerStale)
 }

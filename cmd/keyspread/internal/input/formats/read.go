@@ -246,7 +246,7 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 		input.unused, input.given = in.columns.measures, in.given
 		in, input.Traffic, input.otherTimes = in.settleTime(input.Traffic)
 		input.Rows = in.rows()
-		if err = in.resolve(input); err != nil {
+		if err = in.resolver().resolve(input); err != nil {
 			err = fmt.Errorf("%s: %w", in.log.name, err)
 		}
 	}

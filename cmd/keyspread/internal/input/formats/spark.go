@@ -89,7 +89,7 @@ func readSpark(src *source, in *collector) error {
 	}
 	if len(pairs.counter.totals) > 0 && len(p.Partitions) > 0 {
 		sample := &traffic.Traffic{Keys: pairs.counter.table.Table(), Observed: pairs.counter.observed(p.Partitions, s.Scan)}
-		fit := pairs.identify(sample)
+		fit := pairs.search().identify(sample)
 		// The pairs are only a sample, so their misplaced share is scaled up to all records.
 		fit.misplaced = int64(float64(fit.misplaced) / float64(pairs.counter.rows) * float64(s.Records))
 		p.Producer = fit.saved(sample.Observed)

@@ -2,7 +2,6 @@ package formats
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -104,24 +103,6 @@ func (b *batch) fieldsOf(row, n int) [][]byte {
 
 // isDerived reports whether the key of a row comes from a template. A row for the unlisted keys keeps its label.
 func (r *row) isDerived() bool { return r.values != nil && !r.isRest }
-
-// checkTemplate returns an error if a format cannot supply the rows that a template needs.
-func (in *collector) checkTemplate(f format) error {
-	switch d := in.keys.derived; {
-	case d == nil && in.keys.part == nil:
-	case f.loadsOnly || f.name == ProfileFormat || f.name == Spark:
-		return &ReadError{
-			Name: in.log.name, Problem: fmt.Sprintf("the key %s needs records, but there is only a summary", in.given.Columns.Key),
-			Fix: "give the topic or an export of its keys, or remove --key",
-		}
-	case in.counter.onSample != nil && d != nil && d.Draws() > 1:
-		return &ReadError{
-			Name: in.log.name, Problem: fmt.Sprintf("the random key %s cannot explain the partitions", d),
-			Fix: "select the key that the producer sent",
-		}
-	}
-	return nil
-}
 
 // namedBucket returns the period that a field of the key is named after, or 0. An export can have the hour as a number,
 // or beside the exact time, and the key then still changes every hour. A day is left out, because a key such as hotel+day is

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/keytable"
 )
 
 // This file completes an input after its keys are counted. It settles the client, the key encoding and the partition
@@ -30,13 +31,31 @@ func (s Settings) Topic() partition.Topic {
 	return topic
 }
 
+// strictestCount returns the highest of the stated and the usual partition counts, at which a key stands out most.
+func (s Settings) strictestCount() int {
+	return slices.Max(append([]int{usualPartitions}, s.Partitions...))
+}
+
 func java() *partition.Client {
 	client, _ := partition.Lookup("java")
 	return client
 }
 
+// A resolver completes the [Input] of the pass that gives the answer.
+type resolver struct {
+	given    *Options
+	log      *remarks
+	facts    *topicFacts
+	keys     *keyBuilder
+	counter  *rowCounter
+	search   *producerSearch
+	coverage *coverageCheck
+
+	ignoresPartitions bool // the user or the choice of the key has ruled them out
+}
+
 // resolve completes an input that has keys. It finds the topic, encodes the keys for it, and adds all findings.
-func (in *collector) resolve(input *Input) error {
+func (r *resolver) resolve(input *Input) error {
 	t := input.Traffic
 	if o := t.Observed; o != nil && o.Partitions > profile.MaxPartitions {
 		// Without the partitions, nothing shows whether the stated client is the real one.
@@ -45,62 +64,62 @@ func (in *collector) resolve(input *Input) error {
 	}
 	var f fit
 	if t.Observed != nil {
-		f = in.identify(t)
+		f = r.search.identify(t)
 		t.Observed.Partitions = max(t.Observed.Partitions, f.Partitions)
 	}
 	if f.emptyIsNull {
-		if err := in.emptyToNull(t); err != nil {
+		if err := r.emptyToNull(t); err != nil {
 			return err
 		}
 	}
-	if err := in.removeWindows(t, cmp.Or(f.window, in.facts.window)); err != nil {
+	if err := r.removeWindows(t, cmp.Or(f.window, r.facts.window)); err != nil {
 		return err
 	}
 	if t.Observed != nil { // A remainder has no observed partitions, but the topic keeps its count.
 		input.Topic.Partitions = t.Observed.Partitions
 	}
-	if err := in.cover(input); err != nil {
+	if err := r.coverage.cover(input); err != nil {
 		return err
 	}
 	// A timeline has only the hottest keys of each bucket, so even a plan would average the others.
 	if t.KeyBucket > 0 && t.Trace == nil {
-		averaged := finding.Finding{Code: finding.TimeBucket, Severity: finding.Blocker, Duration: t.KeyBucket, Subject: in.log.name}
+		averaged := finding.Finding{Code: finding.TimeBucket, Severity: finding.Blocker, Duration: t.KeyBucket, Subject: r.log.name}
 		t.Findings = append(t.Findings, averaged)
 	}
-	t.Findings = append(in.savedFindings(), t.Findings...)
+	t.Findings = append(r.savedFindings(), t.Findings...)
 	// The profile is made before the keys are encoded. If the encoding then fails, a long scan can still be saved.
-	input.Profile = in.toProfile(t, f)
-	if in.facts.sources == nil {
+	input.Profile = r.toProfile(t, f)
+	if r.facts.sources == nil {
 		input.Profile.Sources[0].KeyedBy = input.KeyedBy
 	}
 	input.Detected = f.detected
-	if err := in.selectTopic(input, f); err != nil {
+	if err := r.selectTopic(input, f); err != nil {
 		return err
 	}
-	if err := in.encode(input); err != nil {
+	if err := r.encode(input); err != nil {
 		return err
 	}
-	if in.columns.selected.Partition == noColumn {
+	if r.ignoresPartitions {
 		t.Observed = nil
 	}
 	if t.Observed != nil {
-		in.explain(input, f)
-		if in.given.Newest {
-			input.Newest = in.counter.newest.placed()
+		r.explain(input, f)
+		if r.given.Newest {
+			input.Newest = r.counter.newest.placed()
 		}
 	}
-	t.Findings = finding.Merge(in.log.findings, t.Findings, in.assumptions(input, f), traffic.KeyFindings(t.Keys))
+	t.Findings = finding.Merge(r.log.findings, t.Findings, r.assumptions(input, f), traffic.KeyFindings(t.Keys))
 	return nil
 }
 
 // emptyToNull counts the records with the empty key as records without a key.
-func (in *collector) emptyToNull(t *traffic.Traffic) error {
-	in.log.findings = slices.DeleteFunc(in.log.findings, func(f finding.Finding) bool {
+func (r *resolver) emptyToNull(t *traffic.Traffic) error {
+	r.log.findings = slices.DeleteFunc(r.log.findings, func(f finding.Finding) bool {
 		return f.Code == MaybeNull && f.Other == ""
 	})
 	counter := traffic.NewCounter()
 	counter.Include(t.Keys.Sampling(), true)
-	return in.replaceKeys(t, counter, func(i int) (int, error) {
+	return r.replaceKeys(t, counter, func(i int) (int, error) {
 		key := t.Keys.Key(i)
 		if len(key) == 0 {
 			key = nil
@@ -109,12 +128,37 @@ func (in *collector) emptyToNull(t *traffic.Traffic) error {
 	})
 }
 
+// removeWindows replaces each key with its inner key, so that everything else can hash whole keys.
+func (r *resolver) removeWindows(t *traffic.Traffic, w window) error {
+	if w.size == 0 {
+		return nil
+	}
+	r.log.findings = append(r.log.findings, finding.Finding{Code: WindowedKeys, Count: int64(w.size)})
+	if f, sampled := finding.Find(traffic.KeyFindings(t.Keys), finding.SampledKeys); sampled {
+		r.log.findings = append(r.log.findings, f)
+	}
+	counter := traffic.NewCounter()
+	return r.replaceKeys(t, counter, func(i int) (index int, err error) {
+		key := t.Keys.Key(i)
+		if inner, suffix := w.split(w.read.Text(key)); suffix != nil {
+			key, err = w.read.AppendKey(nil, inner)
+		}
+		// The load that a sampled key carries for others becomes part of the estimate for its inner key.
+		for load := range t.Keys.Tenants(i) {
+			if err == nil {
+				index, err = counter.Put(key, load.Records, load.Bytes, []byte(load.Tenant), keytable.Extra{})
+			}
+		}
+		return index, err
+	})
+}
+
 // replaceKeys is like the function replaceKeys, and also renumbers the newest records and the keyed rows.
-func (in *collector) replaceKeys(t *traffic.Traffic, counter *traffic.Counter, put func(int) (int, error)) error {
+func (r *resolver) replaceKeys(t *traffic.Traffic, counter *traffic.Counter, put func(int) (int, error)) error {
 	index, err := replaceKeys(t, counter, put)
 	if err == nil {
-		in.counter.newest.renumber(func(i int) int { return index[i] })
-		in.counter.keyed.renumber(func(i int) int { return index[i] })
+		r.counter.newest.renumber(func(i int) int { return index[i] })
+		r.counter.keyed.renumber(func(i int) int { return index[i] })
 	}
 	return err
 }
@@ -151,29 +195,29 @@ func replaceKeys(t *traffic.Traffic, counter *traffic.Counter, put func(int) (in
 }
 
 // savedFindings returns the findings of a scan or a profile, except those that the options have settled.
-func (in *collector) savedFindings() []finding.Finding {
-	return slices.DeleteFunc(profile.Findings(in.facts.sources), func(f finding.Finding) bool {
-		return f.Code == IntegerKeys && in.given.Stated.Encoding != nil ||
-			f.Code == DecoratedKeys && in.given.Stated.keysAreExact() ||
-			f.Code == finding.UnevenNullKeys && in.columns.selected.Partition == noColumn
+func (r *resolver) savedFindings() []finding.Finding {
+	return slices.DeleteFunc(profile.Findings(r.facts.sources), func(f finding.Finding) bool {
+		return f.Code == IntegerKeys && r.given.Stated.Encoding != nil ||
+			f.Code == DecoratedKeys && r.given.Stated.keysAreExact() ||
+			f.Code == finding.UnevenNullKeys && r.ignoresPartitions
 	})
 }
 
-func (in *collector) toProfile(t *traffic.Traffic, f fit) *profile.Profile {
-	p := &profile.Profile{Keys: t.Keys, Encoding: in.keys.encoding, Timeline: t.Timeline, Sources: in.facts.sources}
+func (r *resolver) toProfile(t *traffic.Traffic, f fit) *profile.Profile {
+	p := &profile.Profile{Keys: t.Keys, Encoding: r.keys.encoding, Timeline: t.Timeline, Sources: r.facts.sources}
 	if p.Sources == nil {
 		records, _ := t.Keys.Total()
-		p.Sources = []profile.Source{{Name: strings.ToValidUTF8(in.log.name, "\uFFFD"), Records: records}}
+		p.Sources = []profile.Source{{Name: strings.ToValidUTF8(r.log.name, "\uFFFD"), Records: records}}
 	}
 	source := &p.Sources[0]
 	source.KeyBucketMillis = t.KeyBucket.Milliseconds()
-	if in.keys.derived != nil {
-		source.Template = in.keys.derived.String()
+	if r.keys.derived != nil {
+		source.Template = r.keys.derived.String()
 	}
-	source.Findings = finding.Merge(source.Findings, in.log.findings)
+	source.Findings = finding.Merge(source.Findings, r.log.findings)
 	// The digits of 42 hash differently from the 8 bytes that LongSerializer writes. The type of a column in Parquet or
 	// JSON does not tell which the producer sends.
-	if in.counter.integerKeys() && in.given.Stated.Encoding == nil && !f.detected {
+	if r.counter.integerKeys() && r.given.Stated.Encoding == nil && !f.detected {
 		source.Findings = append(source.Findings, finding.Finding{Code: IntegerKeys})
 	}
 	if t.Observed != nil {
@@ -184,25 +228,25 @@ func (in *collector) toProfile(t *traffic.Traffic, f fit) *profile.Profile {
 }
 
 // selectTopic fills in the settings that are not stated.
-func (in *collector) selectTopic(input *Input, f fit) (err error) {
+func (r *resolver) selectTopic(input *Input, f fit) (err error) {
 	topic := &input.Topic
-	if in.facts.scan != nil {
-		topic.Partitions = max(topic.Partitions, in.facts.scan.Partitions)
+	if r.facts.scan != nil {
+		topic.Partitions = max(topic.Partitions, r.facts.scan.Partitions)
 		if f.Client == nil {
-			f.Client, _ = partition.Lookup(in.facts.scan.Client) // It stays nil if the scan has not found one.
+			f.Client, _ = partition.Lookup(r.facts.scan.Client) // It stays nil if the scan has not found one.
 		}
 	}
-	if in.given.Stated.Clients == nil {
+	if r.given.Stated.Clients == nil {
 		topic.Client = cmp.Or(f.Client, topic.Client)
 	}
 	switch {
-	case in.given.Stated.Encoding != nil:
-	case in.facts.serialized:
-		topic.Encoding, err = in.serialization(input.Traffic)
-	case in.facts.scan != nil:
-		topic.Encoding, _ = partition.ParseKeyEncoding(in.facts.scan.KeyEncoding) // It is raw if none was saved.
-		if in.given.Resolve != nil {
-			topic.Encoding, err = in.given.Resolve(topic.Encoding)
+	case r.given.Stated.Encoding != nil:
+	case r.facts.serialized:
+		topic.Encoding, err = r.serialization(input.Traffic)
+	case r.facts.scan != nil:
+		topic.Encoding, _ = partition.ParseKeyEncoding(r.facts.scan.KeyEncoding) // It is raw if none was saved.
+		if r.given.Resolve != nil {
+			topic.Encoding, err = r.given.Resolve(topic.Encoding)
 		}
 	default:
 		topic.Encoding = f.Encoding
@@ -211,8 +255,8 @@ func (in *collector) selectTopic(input *Input, f fit) (err error) {
 }
 
 // serialization returns the encoding of a topic's own keys. Binary keys that cannot be decoded get [partition.Hex].
-func (in *collector) serialization(t *traffic.Traffic) (partition.KeyEncoding, error) {
-	saved, err := partition.ParseKeyEncoding(in.facts.scan.KeyEncoding)
+func (r *resolver) serialization(t *traffic.Traffic) (partition.KeyEncoding, error) {
+	saved, err := partition.ParseKeyEncoding(r.facts.scan.KeyEncoding)
 	if _, needsSchema := saved.Schema(); err == nil && !needsSchema && saved != partition.Hex {
 		return saved, nil
 	}
@@ -227,9 +271,9 @@ func (in *collector) serialization(t *traffic.Traffic) (partition.KeyEncoding, e
 	var seen []partition.KeyEncoding
 	// Every key is checked, and not a sample. The schema ID is part of the hashed bytes, so a second ID can put the
 	// same logical key on another partition.
-	for i := 0; i < t.Keys.Len() && in.given.KeySchema != nil; i++ {
+	for i := 0; i < t.Keys.Len() && r.given.KeySchema != nil; i++ {
 		if key := t.Keys.Key(i); len(key) > 0 {
-			e, err := in.given.KeySchema(key)
+			e, err := r.given.KeySchema(key)
 			if err != nil {
 				return e, err
 			}
@@ -248,12 +292,12 @@ func (in *collector) serialization(t *traffic.Traffic) (partition.KeyEncoding, e
 }
 
 // encode converts the keys to the topic's encoding. Keys that a producer has serialised are only checked.
-func (in *collector) encode(input *Input) error {
+func (r *resolver) encode(input *Input) error {
 	t, encoding := input.Traffic, input.Topic.Encoding
-	if encoding == in.keys.encoding {
+	if encoding == r.keys.encoding {
 		return nil
 	}
-	if in.facts.serialized {
+	if r.facts.serialized {
 		_, err := t.Keys.Decode(encoding)
 		return err
 	}
@@ -262,7 +306,7 @@ func (in *collector) encode(input *Input) error {
 	case err == nil:
 		t.Keys = keys
 		return nil
-	case in.facts.scan != nil:
+	case r.facts.scan != nil:
 		return fmt.Errorf("%w; choose another key encoding than %v", err, encoding)
 	}
 	return fmt.Errorf("most keys match key encoding %v, but %w; remove such keys from the input", encoding, err)
@@ -270,22 +314,22 @@ func (in *collector) encode(input *Input) error {
 
 // explain completes Observed, so that [traffic.Traffic.FindingsOn] can compare any topic with it, and adds the
 // findings that hold for every topic.
-func (in *collector) explain(input *Input, f fit) {
+func (r *resolver) explain(input *Input, f fit) {
 	t, topic := input.Traffic, input.Topic
 	o := t.Observed
-	o.WhatIf = in.given.Stated.WhatIf
+	o.WhatIf = r.given.Stated.WhatIf
 	o.Misplaced = f.misplaced
 	o.GrownFrom = f.grownFrom
 	if f.known {
 		o.Producer = &partition.Topic{Client: f.Client, Encoding: f.Encoding, Partitions: o.Partitions}
-		if in.facts.serialized || f.Encoding.Equal(topic.Encoding) {
+		if r.facts.serialized || f.Encoding.Equal(topic.Encoding) {
 			o.Producer.Encoding = topic.Encoding // Only this one has a codec.
 		}
 	}
-	if f.detected && in.facts.serialized {
-		in.log.note(fmt.Sprintf("%s: detected the partitioner of %s, on %s", in.log.name, f.Client.Name, units.Plural(o.Partitions, "partition")))
+	if f.detected && r.facts.serialized {
+		r.log.note(fmt.Sprintf("%s: detected the partitioner of %s, on %s", r.log.name, f.Client.Name, units.Plural(o.Partitions, "partition")))
 	} else if f.detected {
-		in.log.note(fmt.Sprintf("%s: detected the partitioner of %s, the key encoding %v and %s", in.log.name, f.Client.Name, f.Encoding,
+		r.log.note(fmt.Sprintf("%s: detected the partitioner of %s, the key encoding %v and %s", r.log.name, f.Client.Name, f.Encoding,
 			units.Plural(o.Partitions, "partition")))
 	}
 
@@ -297,24 +341,24 @@ func (in *collector) explain(input *Input, f fit) {
 	} else if !stray || o.Misplaced > 0 {
 		t.Findings = append(t.Findings, splitKeys(t, topic.Encoding)...)
 	}
-	if counts := in.given.Stated.Partitions; len(counts) > 0 && !slices.Contains(counts, o.Partitions) {
+	if counts := r.given.Stated.Partitions; len(counts) > 0 && !slices.Contains(counts, o.Partitions) {
 		add(finding.Finding{Code: OtherCount, Count: int64(counts[0]), Partitions: o.Partitions})
 	}
-	if in.facts.scan != nil {
+	if r.facts.scan != nil {
 		return // A scan knows what it has read.
 	}
 	for _, l := range o.Loads {
 		total -= l.Records
 	}
 	if total > 0 {
-		add(finding.Finding{Code: MissingValues, Subject: in.log.name, Count: total, Variant: missingPartition})
+		add(finding.Finding{Code: MissingValues, Subject: r.log.name, Count: total, Variant: missingPartition})
 	}
 	// kcat -p 0 exports one partition, which looks like a topic with only one partition.
 	if o.Partitions == 1 {
-		add(finding.Finding{Code: MissingPartitions, Subject: in.log.name, Partitions: 1})
+		add(finding.Finding{Code: MissingPartitions, Subject: r.log.name, Partitions: 1})
 	}
 	if missing := o.Partitions - len(o.Loads); missing > 0 {
-		gap := finding.Finding{Code: MissingPartitions, Subject: in.log.name, Count: int64(missing), Partitions: o.Partitions}
+		gap := finding.Finding{Code: MissingPartitions, Subject: r.log.name, Count: int64(missing), Partitions: o.Partitions}
 		// With few keys, hashing leaves partitions empty. With many keys, an empty partition means that the export has
 		// left it out, together with any hot key on it. This probability blocks at most one complete export in 10,000.
 		const implausible = 1e-4
@@ -361,16 +405,16 @@ func splitKeys(t *traffic.Traffic, encoding partition.KeyEncoding) []finding.Fin
 }
 
 // assumptions lists the settings that are neither stated nor detected, and that the input gives a reason to doubt.
-func (in *collector) assumptions(input *Input, f fit) (list []finding.Finding) {
+func (r *resolver) assumptions(input *Input, f fit) (list []finding.Finding) {
 	t, topic := input.Traffic, input.Topic
 	fits := t.Observed != nil && t.Observed.Stray(f.misplaced)
-	if in.given.Stated.Clients == nil && !f.detected {
-		replaced := in.facts.scan != nil && !in.facts.serialized
-		if replaced && in.facts.scan.Client == "" || fits && (in.facts.scan != nil || topic.Client != java()) {
+	if r.given.Stated.Clients == nil && !f.detected {
+		replaced := r.facts.scan != nil && !r.facts.serialized
+		if replaced && r.facts.scan.Client == "" || fits && (r.facts.scan != nil || topic.Client != java()) {
 			list = append(list, finding.Finding{Code: AssumedClient, Subject: topic.Client.Name})
 		}
 	}
-	if in.counter.integerKeys() && finding.Has(input.Profile.Sources[0].Findings, IntegerKeys) {
+	if r.counter.integerKeys() && finding.Has(input.Profile.Sources[0].Findings, IntegerKeys) {
 		list = append(list, finding.Finding{Code: IntegerKeys})
 	}
 	// If the whole keys explain the partitions, the producer hashes them whole, whatever they end in.
@@ -378,10 +422,10 @@ func (in *collector) assumptions(input *Input, f fit) (list []finding.Finding) {
 		return list
 	}
 	keys := input.Profile.Keys
-	if windows := slices.DeleteFunc(in.windows(), func(w window) bool { return !w.endsInTimes(keys) }); len(windows) > 0 {
+	if windows := slices.DeleteFunc(r.search.windows(), func(w window) bool { return !w.endsInTimes(keys) }); len(windows) > 0 {
 		// The highest count is the strictest test, because it has the lowest mean load. The last window has the longest
 		// suffix in its encoding: a session key also ends in a time if only 8 of its 16 bytes are removed.
-		n := in.strictestCount()
+		n := r.given.Stated.strictestCount()
 		maybe := finding.Finding{Code: MaybeWindowed}
 		if !f.known && windows[len(windows)-1].hidesHotKey(keys, n) {
 			maybe.Severity = finding.Blocker

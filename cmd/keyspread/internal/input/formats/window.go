@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/keytable"
@@ -23,18 +22,18 @@ type window struct {
 }
 
 // windows lists the suffixes that the keys of this input could have.
-func (in *collector) windows() (list []window) {
+func (s *producerSearch) windows() (list []window) {
 	// A time window adds its start, in 8 bytes. The changelog of a window store adds a sequence number of 4 bytes as
 	// well. A session window adds its end and its start. See WindowKeySchema and SessionKeySchema in Kafka Streams.
 	sizes := []int{8, 12, 16}
-	encodings := []partition.KeyEncoding{in.keys.encoding}
+	encodings := []partition.KeyEncoding{s.encoding}
 	// The suffix is binary, so a text export is likely to have the key in hex or base64.
-	if in.given.Stated.Encoding == nil && in.facts.scan == nil {
+	if s.stated.Encoding == nil && s.facts.scan == nil {
 		encodings = append(encodings, partition.Hex, partition.Base64)
 	}
 	for _, encoding := range encodings {
 		for _, size := range sizes {
-			list = append(list, window{size: size, read: in.keys.encoding, encoding: encoding})
+			list = append(list, window{size: size, read: s.encoding, encoding: encoding})
 		}
 	}
 	return list
@@ -107,16 +106,16 @@ func (w window) hidesHotKey(keys *keytable.Table, n int) bool {
 }
 
 // identifyWindowed looks for a suffix without which the Java client explains the pairs.
-func (in *collector) identifyWindowed(t *traffic.Traffic, pairs []pair) (_ fit, found bool) {
+func (s *producerSearch) identifyWindowed(t *traffic.Traffic, pairs []pair) (_ fit, found bool) {
 	o := t.Observed
-	for _, w := range in.windows() {
+	for _, w := range s.windows() {
 		if !w.endsInTimes(t.Keys) {
 			continue
 		}
 		whole := partition.Topic{Client: java(), Encoding: w.encoding}
 		inner := w.innerPairs(pairs)
-		counts := in.likelyCounts(o.Partitions)
-		if topic, ok := in.detect(inner, o.Partitions); ok {
+		counts := s.likelyCounts(o.Partitions)
+		if topic, ok := s.detect(inner, o.Partitions); ok {
 			counts = slices.Insert(counts, 0, max(topic.Partitions, o.Partitions))
 		}
 		for _, n := range counts {
@@ -135,29 +134,4 @@ func (in *collector) identifyWindowed(t *traffic.Traffic, pairs []pair) (_ fit, 
 		}
 	}
 	return fit{}, false
-}
-
-// removeWindows replaces each key with its inner key, so that everything else can hash whole keys.
-func (in *collector) removeWindows(t *traffic.Traffic, w window) error {
-	if w.size == 0 {
-		return nil
-	}
-	in.log.findings = append(in.log.findings, finding.Finding{Code: WindowedKeys, Count: int64(w.size)})
-	if f, sampled := finding.Find(traffic.KeyFindings(t.Keys), finding.SampledKeys); sampled {
-		in.log.findings = append(in.log.findings, f)
-	}
-	counter := traffic.NewCounter()
-	return in.replaceKeys(t, counter, func(i int) (index int, err error) {
-		key := t.Keys.Key(i)
-		if inner, suffix := w.split(w.read.Text(key)); suffix != nil {
-			key, err = w.read.AppendKey(nil, inner)
-		}
-		// The load that a sampled key carries for others becomes part of the estimate for its inner key.
-		for load := range t.Keys.Tenants(i) {
-			if err == nil {
-				index, err = counter.Put(key, load.Records, load.Bytes, []byte(load.Tenant), keytable.Extra{})
-			}
-		}
-		return index, err
-	})
 }
