@@ -1,8 +1,6 @@
 package formats
 
-import (
-	"cmp"
-)
+import "cmp"
 
 // This file skips as many bad lines as the user allows, and counts the others.
 

@@ -85,7 +85,8 @@ func (in *collector) run(src *source, f format) error {
 	if err == nil && in.counter.rows > 0 && in.counter.counts.safeToSkip(bad) && !f.loadsOnly {
 		in.bad.first.skippable = bad
 	}
-	if in.bad.first.Field == timeColumn && (in.times.candidates != nil || f.columns && in.bad.first.skippable == 0) && !in.judge.needsTimes() {
+	mayBeNoTime := in.times.candidates != nil || f.columns && in.bad.first.skippable == 0
+	if in.bad.first.Field == timeColumn && mayBeNoTime && !in.judge.needsTimes() {
 		fixes := []string{in.bad.first.Fix, "if the column is not the time, use " + in.times.flag(noColumn)}
 		in.bad.first.Fix = strings.Join(words.NonEmpty(fixes), "; ")
 	}

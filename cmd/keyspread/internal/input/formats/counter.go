@@ -335,7 +335,7 @@ func (c *rowCounter) integerKeys() bool {
 
 // observed describes at least one load. Unless the input is a scan, the partition count is only a lower bound.
 func (c *rowCounter) observed(loads []traffic.Load, scan *profile.Scan) *traffic.Observed {
-	// An export does not show empty partitions, so a topic with 12 partitions can seem to have 11. See identify.
+	// An export does not show empty partitions, so a topic with 12 partitions can seem to have 11. See producerSearch.
 	o := &traffic.Observed{Partitions: loads[len(loads)-1].Partition + 1, Loads: loads, Keys: c.placed}
 	if scan != nil {
 		o.Partitions = max(o.Partitions, scan.Partitions)

@@ -12,7 +12,7 @@ import (
 	"github.com/itlightning/dateparse"
 )
 
-// This file reads dates as spreadsheets and logs spell them, and refuses a column of times that has two meanings. Only the
+// This file reads dates as spreadsheets and logs spell them, and watches for a column of times that has two meanings. Only the
 // whole column can show that: 04/01/2027 is in January once a later row has 19/01/2027.
 
 // A dateOrder says which number comes first in a date such as 04/01/2027.

@@ -21,19 +21,41 @@
 // (records.go). The loads of partitions come from loads.go, loadtable.go, admintools.go, describe.go and grouptable.go,
 // and histories.go turns those loads into the history of a consumer group.
 //
-// Second, the columns of a table get their roles, such as key and count (columns.go, table.go, grouped.go, times.go,
-// keycolumn.go, selectors.go). A column of sizes or durations can weigh the rows (measures.go, measurereadings.go).
+// Second, the columns of a table get their roles, such as key and count (chooser.go, columns.go, table.go, grouped.go,
+// times.go, keycolumn.go, selectors.go). A column of sizes or durations can weigh the rows (measures.go, measurereadings.go).
 //
-// Third, the rows are counted in batches (batch.go, parallel.go, collector.go). All cores parse the batches, encode
+// Third, the rows are counted in batches (batch.go, parallel.go, counter.go). All cores parse the batches, encode
 // their keys and look the keys up in one shared table of counts. One goroutine then adds the batches in input order,
 // which is cheap. Results and errors therefore do not depend on the number of cores. The same goroutine splits the line
 // formats, because a line can depend on earlier lines.
 //
-// Fourth, the counts are checked for signs that they are not the traffic of the topic, such as a row of totals
-// (counts.go), keys or dates that a spreadsheet has changed (keytext.go, dates.go), or records that compaction has removed (offsets.go).
+// Fourth, the counts are checked for signs that they are not the traffic of the topic (doubts.go, timejudge.go), such as
+// a row of totals (counts.go), keys or dates that a spreadsheet has changed (keytext.go, dates.go), or records that
+// compaction has removed (offsets.go).
 //
 // Last, if the records have partitions, those partitions identify the producer's client, the key encoding and the
 // partition count (producer.go, window.go, newest.go, topic.go).
+//
+// # The types of one pass
+//
+// Each job has a type, which depends only on types above it in this list:
+//
+//   - remarks holds the notes and findings, and progress reports how much has been read (remarks.go).
+//   - origin is the format, and topicFacts is what a scan or saved counts say about their topic (origin.go).
+//   - sumRules tells sums from keys (sumrules.go), and keyBuilder builds the key of a row (keybuilder.go).
+//   - timeKeeper keeps the times of the rows (timeline.go).
+//   - columnChooser gives the columns their roles, and sets up the keys and times for them (chooser.go).
+//   - loadTable holds the loads of partitions from a tool's output (loads.go).
+//   - badLines skips and counts the lines that cannot be read (badlines.go).
+//   - rowCounter adds up the good rows (counter.go).
+//   - timeJudge checks the times against the counts (timejudge.go).
+//   - doubter turns the counts into traffic, and adds the doubts about them (doubts.go).
+//   - producerSearch finds the client that explains the partitions (producer.go).
+//   - coverageCheck adds the traffic that a table does not list (coverage.go).
+//   - resolver settles the topic, and completes the [Input] (topic.go).
+//
+// A collector connects these parts, and is what the reader of a format feeds (collector.go). No part refers back to it.
+// A further pass over the input has a collector of its own (passes.go).
 //
 // # Tables that can be read in several ways
 //

@@ -168,8 +168,8 @@ func (d *doubter) warnOfSpelling() {
 		}
 		d.log.warn(f)
 	}
-	if d.given.Stated.keysAreExact() || len(d.counter.totals) > 0 || d.counter.onSample != nil { // The partitions show whether the keys are the real ones.
-		return
+	if d.given.Stated.keysAreExact() || len(d.counter.totals) > 0 || d.counter.onSample != nil {
+		return // The partitions show whether the keys are the real ones.
 	}
 	for _, s := range d.counter.spellings {
 		f := finding.Finding{Code: DecoratedKeys, Severity: finding.Blocker}

@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// This file doubts keys that the program which saved a file has changed. A producer hashes bytes, so 7001.0 for 7001, a space
+// This file recognises keys that the program which saved a file has changed. A producer hashes bytes, so 7001.0 for 7001, a space
 // or a letter in another code page gives another partition.
 
 // keysAreExact reports whether the user has vouched for the text of the keys, by stating their encoding.

@@ -68,7 +68,7 @@ func outcome(r io.Reader, size int, o Options) string {
 	err = in.run(src, f)
 	keys := in.counter.table.Table()
 	in.doubts.addWarnings()
-	fmt.Fprintln(&b, err, in.origin.layout, in.counter.rows, in.log.findings, in.times.trace, in.times.timeline.Records, in.times.timeline.Bytes, content(keys))
+	fmt.Fprintln(&b, err, in.origin.layout, in.rows(), in.log.findings, in.times.trace, in.times.timeline.Records, in.times.timeline.Bytes, content(keys))
 	return b.String()
 }
 

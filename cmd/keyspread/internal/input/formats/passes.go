@@ -12,7 +12,8 @@ import (
 
 // mayReadAgain reports whether the columns of a table leave a question that only another pass can answer.
 func (in *collector) mayReadAgain() bool {
-	return in.origin.format == Parquet || in.columns.measures != nil || in.columns.weigher != nil || len(in.times.candidates) > 1 || in.times.dates.guessed ||
+	return in.origin.format == Parquet || in.columns.measures != nil || in.columns.weigher != nil ||
+		len(in.times.candidates) > 1 || in.times.dates.guessed ||
 		in.judge.canIgnoreTimes() && in.times.timeline != nil && len(in.times.timeline.Records) > 0
 }
 
@@ -28,7 +29,7 @@ func (in *collector) restarted() Options {
 	return o
 }
 
-// loadInOtherOrder reads the input again after disprovesGuess.
+// loadInOtherOrder reads the input again after [dateColumn.disprovesGuess].
 func (in *collector) loadInOtherOrder() (*Input, error) {
 	o := in.restarted()
 	o.dateOrder = dayFirst + monthFirst - in.times.dates.order
@@ -56,7 +57,8 @@ func (in *collector) loadWithoutTimes(fault *ReadError) (*Input, error) {
 func (in *collector) loadWeighted(keys *keytable.Table) (*Input, error) {
 	o := in.given
 	// The rows of a table such as hour,key,total_ms do not say how many records there are, and so give only proportions.
-	isTrace := !in.columns.reading.doubted && !in.counter.hasRowPerKey(keys) && !isRegular(keys) && !totalName.MatchString(spaced(in.columns.weigher.name))
+	isTrace := !in.columns.reading.doubted && !in.counter.hasRowPerKey(keys) && !isRegular(keys) &&
+		!totalName.MatchString(spaced(in.columns.weigher.name))
 	o.asProportions = !in.counter.counts.present && !isTrace || in.columns.weigher.total == 0
 	if !o.asProportions {
 		o.perAmount = float64(in.counter.counts.records) / in.columns.weigher.total
