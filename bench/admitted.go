@@ -17,6 +17,7 @@ import (
 type quotaModel struct {
 	spec   replicationSpec
 	stream *sharedStream
+	owners []int                // nil unless the group is sampled
 	loads  *keyload.TenantLoads // caches loadsUnder
 }
 
@@ -87,6 +88,7 @@ func (m *quotaModel) loadsUnder(s strategy.Strategy) (*keyload.TenantLoads, erro
 	if err != nil {
 		return nil, err
 	}
+	probed.assign(m.owners)
 	load, tenants := m.stream.load(m.spec.Experiment, nil), m.stream.tenantsOf(m.spec.Experiment)
 	p := &probed.producers.phases[0]
 	slotsFor := probed.prober().tenantSlots(p, load, tenants)

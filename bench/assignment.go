@@ -66,6 +66,39 @@ func (e *Experiment) groupOn(l routers.Layout, consumers int) keyload.Group {
 	return g
 }
 
+// isScripted reports whether the topic or the group changes during the run.
+func (e *Experiment) isScripted() bool {
+	return len(e.Changes) > 0 || len(e.Group.Stops) > 0 || len(e.Group.Speeds) > 0
+}
+
+// drawsAssignment reports whether the assignment may be a matter of chance. In a scripted run, it instead follows from the
+// history of the group, which the real assignor goes through.
+func (e *Experiment) drawsAssignment() bool {
+	return !e.Group.rule().Guaranteed() && !e.Group.ParallelPartitions && !e.isScripted()
+}
+
+// assignmentsOn returns the assignments that the group can end up with on a layout, or nil if there is only that of groupOn.
+func (e *Experiment) assignmentsOn(l routers.Layout) keyload.Assignments {
+	g := e.Group
+	if !e.drawsAssignment() || isFor(g.Owners, l, g.Consumers) {
+		return nil
+	}
+	// These assignors balance the partitions of all topics together, as if those were one topic.
+	shared := sharedSlots(l)
+	samples := keyload.AssignmentsOf(g.rule(), g.GrownFrom, assignor.Size{Partitions: len(shared), Members: g.Consumers})
+	if len(samples) == 1 {
+		return nil
+	}
+	others := e.groupOn(l, g.Consumers).Owners // A topic with a group of its own keeps its consumers.
+	for i, sample := range samples {
+		samples[i] = slices.Clone(others)
+		for j, slot := range shared {
+			samples[i][slot] = sample[j]
+		}
+	}
+	return samples
+}
+
 // consumersOn returns the size of the main group for which a table on so many partitions is made. That is the smallest size
 // that the experiment states while the topic has that count, or else the one that the group had before.
 func (e *Experiment) consumersOn(partitions int) int {

@@ -19,6 +19,7 @@ type deployment struct {
 	config     engine.Config
 	producers  *producers
 	quota      *strategy.Quota // nil if there is none; it has no effect without a [throttle]
+	owners     []int           // nil unless assign has replaced the assignor
 }
 
 // deploy sizes a strategy, and builds its producers and the settings of its consumers. If s is nil, it takes the strategy of
@@ -129,11 +130,35 @@ func (d *deployment) group(phase int) keyload.Group {
 		return g
 	}
 	g := e.groupOn(layout, consumers)
+	if d.owners != nil {
+		g.Owners = d.owners
+	}
 	if k != nil {
 		g.Threads = max(1, k.Concurrency)
 	}
 	g.Unordered = dropsKeys(d.strategy)
 	return g
+}
+
+// assignments returns those that the group can end up with, or nil if there is only one, or if the choice cannot matter.
+func (d *deployment) assignments() keyload.Assignments {
+	if shareGroupOf(d.strategy) != nil || dropsKeys(d.strategy) {
+		return nil
+	}
+	return d.experiment.assignmentsOn(d.config.Layout)
+}
+
+// assign gives the group one of its assignments. It does nothing if owners is nil, or is for other topics.
+func (d *deployment) assign(owners []int) {
+	if len(owners) != d.config.Layout.Slots() {
+		return
+	}
+	d.owners = owners
+	var ofMainGroup []int
+	for _, slot := range sharedSlots(d.config.Layout) {
+		ofMainGroup = append(ofMainGroup, owners[slot])
+	}
+	d.config.Assignor = withOwners(ofMainGroup, d.config.Assignor)
 }
 
 // hasStableGroup reports whether the group is that of [deployment.group] throughout, so that its utilisation
@@ -143,7 +168,7 @@ func (d *deployment) hasStableGroup() bool {
 	// Otherwise chance decides which members of a share group read two partitions.
 	n := e.Topic.Partitions
 	whole := k == nil || !k.Share || d.config.Members <= n || d.config.Members%n == 0
-	return whole && len(e.Changes) == 0 && len(e.Group.Stops) == 0 && len(e.Group.Speeds) == 0
+	return whole && !e.isScripted()
 }
 
 // routing returns where a phase sends the keys, or nil if only the records can show that.

@@ -76,4 +76,5 @@ package bench
 //   - Some figures follow from the rates of the keys, and need no simulation: the lower bounds, the cost of the rollout, the
 //     balance of a router without state, and which keys are delayed (calculate.go, bound.go, rollout.go, delay.go). For
 //     generated keys, names.go repeats those calculations over many key sets.
+//   - typical.go repeats them over many assignments, if the group's assignor guarantees none.
 //   - observe.go finds out which keys a router splits if the router does not declare that.

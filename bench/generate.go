@@ -180,5 +180,5 @@ func openReplication(e *Experiment) (*replication, error) {
 
 // asGenerated returns a replication whose generated keys keep their original names.
 func (s *sharedStream) asGenerated(spec replicationSpec) (*replication, error) {
-	return s.newReplication(spec, nil)
+	return s.newReplication(spec, nil, nil)
 }

@@ -11,8 +11,6 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gonum.org/v1/gonum/stat"
 
-	"github.com/keyspread/keyspread/bench/internal/collect"
-	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/keysets"
 	"github.com/keyspread/keyspread/bench/metrics"
@@ -34,6 +32,7 @@ type medians struct {
 	stream   *sharedStream     // with a key set that is near the median
 	strategy strategy.Strategy // to run in place of the experiment's; see study.sized
 	keySets  int
+	outcomes keyload.Outcomes // over the key sets and the assignments together; nil if the group has only one assignment
 
 	balance   *keysets.Summary // nil if the utilisation comes from the simulation
 	delay     metrics.Delay    // set with the balance, and without the tenants
@@ -239,24 +238,36 @@ func (st *study) calculate(ctx context.Context) (*medians, error) {
 	if dropsKeys(d.strategy) { // The key sets have mattered only for today's backlog.
 		return m, nil
 	}
-	summary := keysets.Summarise(routings.Balances(group))
+	trials, assignments := routings, d.assignments()
+	if assignments != nil {
+		trials = routings.Crossed(assignments)
+	}
+	balances := trials.Balances(group)
+	if assignments != nil {
+		m.outcomes = trials.Outcomes(balances)
+	}
+	summary := keysets.Summarise(balances)
+	group = trials.GroupIn(summary.Nearest[0], group)
+	for i, trial := range summary.Nearest {
+		summary.Nearest[i] = trial % routings.Len()
+	}
 	typical, err := st.Typical(setup, group, summary)
 	if err != nil {
 		return nil, err
 	}
-	m.stream, m.keySets = st.under(typical), len(summary.Nearest)
+	m.stream, m.keySets = st.under(typical), routings.Len()
 	if d.hasStableGroup() {
 		m.balance = &summary
 		median := keyload.Setup{Routing: routings.Routing(summary.Nearest[0]), Group: group}
 		m.median = d.stream.calculate(st.spec.Experiment, st.Traffic, median)
-		m.delay = routings.Delay(d.stream.others(st.spec.Experiment, st.Traffic), group)
+		m.delay = trials.Delay(d.stream.others(st.spec.Experiment, st.Traffic), group)
 	}
-	return m, st.confirm(m.stream, summary)
+	return m, st.confirm(m.stream, group, summary)
 }
 
 // confirm returns [keysets.ErrNeedsRecords] unless the router for all keys of a typical stream is near the medians. A strategy
 // that fits every key into the gaps of the others does not do for the whole table what it does for a part.
-func (st *study) confirm(typical *sharedStream, s keysets.Summary) (err error) {
+func (st *study) confirm(typical *sharedStream, g keyload.Group, s keysets.Summary) (err error) {
 	p := &st.generated.producers.phases[0]
 	if typical.keys != st.generated.stream.keys { // Otherwise the names cannot sway the loads, and that router is the same.
 		if p, _, err = st.build(streamInfo(st.spec, typical)); err != nil {
@@ -268,7 +279,7 @@ func (st *study) confirm(typical *sharedStream, s keysets.Summary) (err error) {
 	}
 	// The small keys can be unlucky with their original names, but hardly by this much beyond the range of all key sets.
 	const slack = 1.1
-	u := st.Balance(st.Route(p.slotsOf, st.generated.prober().unkeyed(p, st.Traffic)), st.generated.group(0)).Utilisation
+	u := st.Balance(st.Route(p.slotsOf, st.generated.prober().unkeyed(p, st.Traffic)), g).Utilisation
 	if u < s.Utilisation.Low/slack || u > s.Utilisation.High*slack {
 		return keysets.ErrNeedsRecords
 	}
@@ -327,23 +338,25 @@ func (st *study) route(ctx context.Context) (*medians, error) {
 	var balances []keyload.Balance
 	var costs []keyload.Cost
 	var splits []float64
+	var outcomes []keyload.Outcome
 	for _, m := range sample {
 		routed, err := deployRoutes(st.spec, st.under(m), nil)
 		if err != nil {
 			return nil, err
 		}
-		balance, cost, err := st.judge(ctx, routed)
+		j, err := st.judge(ctx, routed)
 		if err != nil {
 			return nil, err
 		}
-		costs = append(costs, cost)
-		balances = append(balances, balance)
+		costs = append(costs, j.cost)
+		balances = append(balances, j.balance)
+		outcomes = append(outcomes, j.outcomes...)
 		if routed.producers.keys.adapts() { // The router splits the keys that it moves, and those are a mean too.
 			splits = append(splits, routed.producers.keys.splitShare(st.Traffic))
 		}
 	}
 	summary := keysets.Summarise(balances)
-	m, typical := &medians{keySets: len(sample)}, summary.Nearest[0]
+	m, typical := &medians{keySets: len(sample), outcomes: keyload.Sorted(outcomes)}, summary.Nearest[0]
 	if len(d.producers.phases) == 1 {
 		m.imbalance = &summary.Imbalance.Median
 		m.cost = new(st.today().WithBacklog(keysets.MeanCost(costs)))
@@ -365,36 +378,28 @@ func (st *study) route(ctx context.Context) (*medians, error) {
 	return m, nil
 }
 
-// judge returns the balance of a deployment, and the cost of rolling out its strategy.
-func (st *study) judge(ctx context.Context, d *deployment) (b keyload.Balance, _ keyload.Cost, err error) {
-	d.producers.keys = newKeyTracker(d)
-	routing := d.routing(d.producers.last(), st.Traffic)
-	if routing != nil && len(d.producers.phases) == 1 { // The router needs all keys or tenants, but no records.
-		b = st.Balance(routing, d.group(0))
-	} else if b, err = meterRecords(ctx, d); err != nil {
-		return b, keyload.Cost{}, err
-	}
-	return b, switchCost(d, st.Traffic, routing, b.Utilisation), nil
+// A judgement holds the figures of a strategy under one key set.
+type judgement struct {
+	balance  keyload.Balance  // with the median of any outcomes
+	outcomes keyload.Outcomes // nil if the group has only one assignment
+	cost     keyload.Cost     // of rolling out the strategy
 }
 
-// meterRecords passes the records through the producers, and meters their slots instead of simulating the consumers.
-func meterRecords(ctx context.Context, d *deployment) (keyload.Balance, error) {
-	meter, err := engine.NewMeter(d.config, d.group(0))
-	if err != nil {
-		return keyload.Balance{}, d.experiment.fromEngine(err)
-	}
-	loads := collect.NewLoads(d.config.Layout.Slots())
-	err = d.producers.drain(ctx, d.stream.Again(), func(b *routers.Batch, slots []int32) error {
-		if d.producers.phase > 0 { // The key set should be typical of the setup at the start.
-			return nil
+func (st *study) judge(ctx context.Context, d *deployment) (j judgement, err error) {
+	d.producers.keys = newKeyTracker(d)
+	routing, assignments := d.routing(d.producers.last(), st.Traffic), d.assignments()
+	if routing != nil && len(d.producers.phases) == 1 { // The router needs all keys or tenants, but no records.
+		j.balance = st.Balance(routing, d.group(0))
+		if assignments != nil {
+			j.outcomes = st.Outcomes(keyload.Setup{Routing: routing, Group: d.group(0)}, assignments)
 		}
-		meter.Add(b, slots)
-		loads.Arrive(b, slots, nil, nil)
-		return nil
-	})
-	amounts := loads.Records()
-	if d.config.Service.PerByte {
-		amounts = loads.Bytes()
+	} else if j.balance, j.outcomes, err = meterRecords(ctx, d, assignments); err != nil {
+		return j, err
 	}
-	return keyload.Balance{Utilisation: meter.Finish(), Imbalance: metrics.Imbalance(amounts)}, err
+	if j.outcomes != nil {
+		j.balance.Utilisation = j.outcomes.Range().Median
+		d.assign(j.outcomes.Typical())
+	}
+	j.cost = switchCost(d, st.Traffic, routing, j.balance.Utilisation)
+	return j, nil
 }

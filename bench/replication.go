@@ -34,26 +34,31 @@ type replication struct {
 	throttle   *throttle
 	collectors collectors
 	sim        *engine.Sim
-	medians    *medians      // nil if the keys keep their names
+	medians    *medians // nil if the keys keep their names
+	sampled    *sampledGroup
 	steps      keyload.Steps // of the simulator's StepEnds
 }
 
 func (t *replication) fail(err error) error { return t.spec.fail(err) }
 
 // newReplication returns a replication that is ready for its records. It uses the key set that m has chosen, or the keys'
-// original names if m is nil.
-func (s *sharedStream) newReplication(spec replicationSpec, m *medians) (*replication, error) {
+// original names if m is nil. Likewise, it uses the assignment that g has chosen, or the assignor if g is nil.
+func (s *sharedStream) newReplication(spec replicationSpec, m *medians, g *sampledGroup) (*replication, error) {
 	var studied strategy.Strategy
 	if m != nil {
 		s, studied = m.stream, m.strategy
 	}
 	model := &quotaModel{spec: spec, stream: s}
+	if g != nil {
+		model.owners = g.owners
+	}
 	info := model.streamInfo()
 	d, err := deploy(spec, s, studied, info)
 	if err != nil {
 		return nil, err
 	}
-	t := &replication{spec: spec, deployment: d, medians: m}
+	d.assign(model.owners)
+	t := &replication{spec: spec, deployment: d, medians: m, sampled: g}
 	if t.throttle, err = installThrottle(d, model, info); err != nil {
 		return nil, err
 	}
@@ -96,6 +101,9 @@ func (t *replication) result() (*Result, error) {
 
 	load := d.stream.load(e, nil)
 	calculated := calculator{d, t.throttle, t.medians, newBalanceWriter(d, t.sim), t.spec.keepNames}.fill(r, load)
+	if t.sampled != nil && !t.throttle.holdsBack() { // The outcomes leave out the quota, whose rates fit only one assignment.
+		t.sampled.fill(r, t.sim, calculated != nil)
+	}
 	delays := delayFinder{deployment: d, throttle: t.throttle, sim: t.sim, noisy: d.stream.noisyTenants(t.spec)}
 	if m := t.medians; m != nil && m.balance != nil {
 		delays.median = &m.delay

@@ -80,6 +80,17 @@ type Result struct {
 	// rates of the keys alone, there are about a thousand, and Intervals has the range over them. Otherwise there are at most
 	// nine.
 	KeySets int `json:"namings,omitempty"`
+	// Assignments is the number of assignments over which the group was judged, because its assignor does not guarantee which
+	// partitions share a consumer. Utilisation is then the median over them, and Intervals has its range. The simulated
+	// figures are for an assignment near that median.
+	//
+	// It is 0 if the result is for one assignment. That is so if the assignor guarantees it, if Group.Owners gives it, or if no
+	// consumer has several partitions. It is also so if the group or the topic changes during the run, if a consumer is slowed
+	// down, or if a quota holds a tenant back.
+	Assignments int `json:"assignments,omitempty"`
+	// OverloadedShare is the share of those assignments under which Utilisation would exceed 1. With KeySets, each assignment
+	// meets other key sets, so the share covers both kinds of luck. See [finding.UnluckyAssignment].
+	OverloadedShare float64 `json:"overloadedShare,omitempty"`
 	// SplitsAnyKey is true if the router decides at run time which keys it splits, as one that detects hot keys does.
 	// SplitShare then counts the keys that it has split in this run, and no key has a guarantee for another run. It is also
 	// true if only some values of [traffic.Traffic.Ordering] are split.
@@ -127,8 +138,8 @@ type Result struct {
 
 	// Intervals maps the name of a metric, such as "utilisation", to the lower and upper end of its range over the
 	// simulations. If Timings is above 1, those are the lowest and the highest value. Otherwise they are the 2.5th and the
-	// 97.5th percentile over the seeds. For some metrics, the range is over key sets instead; see [Result.RangesOverNames]. A
-	// metric without a range has no entry.
+	// 97.5th percentile over the seeds. For some metrics, the range is over key sets or assignments instead; see
+	// [Result.RangesOverNames]. A metric without a range has no entry.
 	Intervals map[string][2]float64 `json:"intervals,omitempty"`
 	overNames map[string][2]float64
 
@@ -244,8 +255,9 @@ func (r *Result) KeepsUp() bool { return r.MeanUtilisation <= 1 && !r.BacklogGro
 // because it has too few record locks to work one off.
 func (r *Result) ClearsBacklog() bool { return r.KeepsUp() && !r.lacksLocks() }
 
-// RangesOverNames reports whether the entry of a metric in Intervals is its range over key sets, from the 10th to the 90th
-// percentile. Such a range shows how much the metric depends on where your real keys hash. See [Result.KeySets].
+// RangesOverNames reports whether the entry of a metric in Intervals is its range over key sets, over assignments or over both,
+// from the 10th to the 90th percentile. Such a range shows how much the metric depends on where your real keys hash, and on
+// which partitions share a consumer. See [Result.KeySets] and [Result.Assignments].
 func (r *Result) RangesOverNames(metric string) bool {
 	_, ranges := r.overNames[metric]
 	return ranges

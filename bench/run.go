@@ -27,6 +27,10 @@ import (
 // lag and latency with a key set that is close to that median. Recorded keys keep their names. See [Result.KeySets], and
 // "The names of generated keys" in package [traffic].
 //
+// A sticky assignor, or the broker's uniform one, does not guarantee which partitions share a consumer. Run then reports the
+// median utilisation over the assignments that the group can end up with, and simulates one of those that is near the median.
+// See [Result.Assignments].
+//
 // If a recorded trace has a Rate or a PeakRate, it is scaled to that rate together with its bursts. Run then reports the
 // utilisation of the worst window, as a plan does, and simulates the rates of that window.
 //
@@ -349,7 +353,7 @@ func (o Runner) runSeed(ctx context.Context, b batch, run int) (results []*Resul
 // has three steps:
 //
 //   - Build each replication. For generated keys, that includes evaluating its strategy over the key sets, and choosing one
-//     near the median.
+//     near the median. If the assignor guarantees no assignment, one of those is chosen in the same way.
 //   - Feed the records to all replications. Each routes them with its strategy, and simulates its consumers.
 //   - Let the consumers finish their backlog, and collect the metrics.
 func (o Runner) runPass(ctx context.Context, stream *sharedStream, specs []replicationSpec) ([]*Result, error) {
@@ -359,7 +363,11 @@ func (o Runner) runPass(ctx context.Context, stream *sharedStream, specs []repli
 		if err != nil {
 			return nil, err
 		}
-		return stream.newReplication(spec, m)
+		g, err := sampleGroup(ctx, spec, stream, m)
+		if err != nil {
+			return nil, err
+		}
+		return stream.newReplication(spec, m, g)
 	})
 	if err != nil {
 		return nil, err

@@ -226,10 +226,12 @@ func (f windowFinder) setup() (_ keyload.Setup, calculated bool) {
 	spec, load, n := f.spec, f.spec.recording(), f.spec.Topic.Partitions
 	if spec.hasOtherWindows() {
 		if routing := f.whole.routing(&f.whole.producers.phases[0], load); routing != nil {
-			return keyload.Setup{Routing: routing, Group: f.whole.group(0)}, true
+			return typically(load, keyload.Setup{Routing: routing, Group: f.whole.group(0)}, f.whole.assignments()), true
 		}
 	}
-	return keyload.Setup{Routing: load.Hashing(n), Group: spec.groupOn(routers.Layout{{Partitions: n}}, spec.Group.Consumers)}, false
+	layout := routers.Layout{{Partitions: n}}
+	hashing := keyload.Setup{Routing: load.Hashing(n), Group: spec.groupOn(layout, spec.Group.Consumers)}
+	return typically(load, hashing, spec.assignmentsOn(layout)), false
 }
 
 // runWindows is like runBatch for such traffic. Each window has a table of keys, so the strategies run in turn.

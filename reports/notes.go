@@ -125,8 +125,8 @@ func (c *Comparison) needs() (sentences []string) {
 	return sentences
 }
 
-// ranges gives the utilisation over other names of generated keys: for today, and for one row whose range crosses the target.
-// A row that seems to meet the target comes first, because a reader would rely on it.
+// ranges gives the utilisation over other names of generated keys, and over other assignments: for today, and for one row whose
+// range crosses the target. A row that seems to meet the target comes first, because a reader would rely on it.
 func (c *Comparison) ranges() string {
 	if c.OnlyMigrations() {
 		return ""
@@ -145,12 +145,21 @@ func (c *Comparison) ranges() string {
 	if len(rows) == 0 {
 		return ""
 	}
-	first := fmt.Sprintf("Depending on where your real keys hash, expect the busiest consumer at %s with %s.", text(rows[0]), c.Name(rows[0]))
+	format := "Depending on where your real keys hash, expect the busiest consumer at %s with %s."
+	if sampled := where(rows, hasAssignments); len(sampled) > 0 && sampled[0].KeySets > 0 {
+		format = "Depending on where your real keys hash, and on which partitions the assignor puts together, expect the busiest " +
+			"consumer at %s with %s."
+	} else if len(sampled) > 0 {
+		format = "Depending on which partitions the assignor puts together, expect the busiest consumer at %s with %s."
+	}
+	first := fmt.Sprintf(format, text(rows[0]), c.Name(rows[0]))
 	if len(rows) == 1 {
 		return first
 	}
 	return fmt.Sprintf("%s With %s, expect %s.", first, c.Name(rows[1]), text(rows[1]))
 }
+
+func hasAssignments(r *Row) bool { return r.Assignments > 0 }
 
 // explanations returns the details of the table, for verbose output.
 func (c *Comparison) explanations() (sentences []string) {
@@ -168,6 +177,11 @@ func (c *Comparison) explanations() (sentences []string) {
 	if c.Results[0].KeySets > 0 {
 		add("Generated keys hash to arbitrary partitions. So the load is the median over many sets of keys, and its range is from " +
 			"the 10th to the 90th percentile.")
+	}
+	if sampled := where(c.Results, hasAssignments); len(sampled) > 0 {
+		add("The assignor does not guarantee which partitions share a consumer. So the load is the median over %d assignments, "+
+			"and its range is from the 10th to the 90th percentile. Latency and lag are for an assignment near that median.",
+			sampled[0].Assignments)
 	}
 	for _, r := range c.Results {
 		if r.ReorderedUnknown {

@@ -168,6 +168,12 @@ var wordings = map[finding.Code]wording.Wording{
 		Advice: wording.If(finding.RouterStart) + "Expect a short lag when all producers start together." +
 			"{{else if not .Duration}}Check that the latency is acceptable.{{end}}",
 	},
+	finding.UnluckyAssignment: {
+		Harm: document.Disruption,
+		Risk: "The assignor does not guarantee which partitions share a consumer. In {{percent .Value}} of the groups that " +
+			"can form, a consumer is overloaded, at up to {{percent .Limit}}.",
+		Advice: "Add consumers, or spread the load more evenly over the partitions.",
+	},
 	finding.KeyExceedsThread: {
 		Harm:   document.Disruption,
 		Risk:   "The busiest key needs {{percent .Value}} of one thread, so it falls behind, and more threads cannot help it.",

@@ -9,6 +9,9 @@ const (
 	// TemporaryOverload means that a consumer is overloaded for a part of the run. Value is its peak utilisation. In a
 	// plan, Duration is the time window that is too long to show the overload. The Variant may be [RouterStart].
 	TemporaryOverload Code = "temporary-overload"
+	// UnluckyAssignment means that the typical assignment overloads no consumer, but too many of the others that the group can
+	// end up with do. Value is their share, and Limit the highest utilisation under any of them.
+	UnluckyAssignment Code = "unlucky-assignment"
 	// KeyExceedsThread means that one key needs more than a thread on one partition, for all or a part of the run.
 	// Value is the utilisation of that thread.
 	KeyExceedsThread Code = "key-exceeds-thread"

@@ -80,6 +80,8 @@ type Study struct {
 	keySets  *Sets
 	setup    Setup
 	routings []Routing // by key set
+
+	assignments keyload.Assignments // nil unless the study is crossed
 }
 
 // Study routes the keys under as many key sets as a setup needs, up to a limit. Its errors and panics are those of
@@ -139,7 +141,7 @@ func (s *Study) Routing(keySet int) *keyload.Routing { return s.routings[keySet]
 func (s *Study) Balances(g keyload.Group) []keyload.Balance {
 	balances := make([]keyload.Balance, len(s.routings))
 	for i, r := range s.routings {
-		balances[i] = s.keySets.Balance(r.Routing, g)
+		balances[i] = s.keySets.Balance(r.Routing, s.GroupIn(i, g))
 		balances[i].HotKeys = r.HotKeys
 	}
 	return balances
@@ -157,8 +159,8 @@ func (s *Study) Utilisations(g keyload.Group) (utilisations []float64) {
 // no tenants, because those need a name for every key.
 func (s *Study) Delay(others keyload.Others, g keyload.Group) metrics.Delay {
 	var shares, utilisations []float64
-	for _, r := range s.routings {
-		d := others.Delay(keyload.Setup{Routing: r.Routing, Group: g})
+	for i, r := range s.routings {
+		d := others.Delay(keyload.Setup{Routing: r.Routing, Group: s.GroupIn(i, g)})
 		if d.DelayedKeyShare == nil { // No key set has any other keys.
 			return metrics.Delay{}
 		}
