@@ -79,6 +79,7 @@ func (k *checker) utilisation() *RuleResult {
 		return r
 	}
 	k.warn(load.Findings...)
+	unlucky, isUnlucky := finding.Find(load.Findings, finding.UnluckyAssignment)
 	k.window = load.Window
 	subject := "The busiest consumer"
 	if load.OneKey {
@@ -106,6 +107,9 @@ func (k *checker) utilisation() *RuleResult {
 		r.Message += fmt.Sprintf(" Bursts wait, with a p99 latency of %s for a target of %s. The peak is %s of capacity.",
 			units.FormatSeconds(load.Wait.P99Seconds), units.FormatSeconds(a.Demand.LatencyP99Seconds),
 			units.FormatUtilisation(load.Utilisation, limit))
+	case isUnlucky && !load.Fits:
+		r.Message += fmt.Sprintf(" That is for a typical assignment. In %s of the groups that can form, a consumer is overloaded, "+
+			"and at most %s may be.", units.FormatPercent(unlucky.Value), units.FormatPercent(metrics.OverloadedShareLimit))
 	case best.LetsBurstsWait() && !load.Fits && !r.Passed:
 		r.Message += " The plan lets bursts wait, but this input does not show that the backlog drains."
 	case load.Fits && !r.Passed:
