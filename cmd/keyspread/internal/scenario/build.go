@@ -30,6 +30,7 @@ func Build(name, source string, e *bench.Experiment) *Scenario {
 		Consumers: Consumers{
 			Target: config.Share(e.Target),
 			Count:  e.Group.Consumers, Threads: e.Group.Threads,
+			Library: e.Group.Library, GrownFrom: e.Group.GrownFrom, Owners: e.Group.Owners,
 			Service: Service{Rate: &units.Rate{PerSecond: service.Rate, Bytes: service.PerByte}},
 		},
 		SplitPeriod: e.SplitPeriod,

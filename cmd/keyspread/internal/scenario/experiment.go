@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
 // A Case is one variant at one partition count. Its experiment has a single strategy.
@@ -75,9 +76,17 @@ func (s *Scenario) group() bench.Group {
 		Consumers:          c.Count,
 		Threads:            c.Threads,
 		Service:            c.Service.Model(),
-		Assignor:           assignor.Assignor(c.Assignor),
+		Assignor:           cmp.Or(assignor.Assignor(c.Assignor), assignor.Range),
+		Library:            c.Library,
+		GrownFrom:          c.GrownFrom,
+		Owners:             c.Owners,
 		IdealQueues:        c.Model == FIFO,
 		ParallelPartitions: c.ParallelPartitions,
+	}
+	if client := s.topic.WithDefaults().Client; g.Library == "" && client.System == "Kafka" {
+		if library := clientlib.Of(client); library != clientlib.Java && library.Title != "" { // A custom partitioner has no title.
+			g.Library = library.Name
+		}
 	}
 	for _, change := range c.Changes {
 		if change.Stop {

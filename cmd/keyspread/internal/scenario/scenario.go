@@ -18,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/assignor"
 )
 
 // A Scenario describes a workload, a topic, its consumers and the strategies to compare. The
@@ -206,6 +207,11 @@ type Consumers struct {
 	Changes  []ConsumerChange `json:"changes,omitempty" help:"Consumers that slow down or stop."`
 
 	ParallelPartitions bool `json:"parallelPartitions,omitempty" help:"Each consumer processes its partitions in parallel, each at the full service rate."`
+
+	// No file has these three, which are as in [bench.Group]. But the default library is that of the topic's client.
+	Library   string        `json:"-"`
+	GrownFrom assignor.Size `json:"-"`
+	Owners    []int         `json:"-"`
 }
 
 // A Service describes the processing time of records.

@@ -108,7 +108,10 @@ func (s *Setup) replaceFields(sc *scenario.Scenario) {
 	replace(s.Assignor.Origin, "consumers.assignor", "assignor", func() { c.Assignor = scenario.Assignor(s.Assignor.V) })
 	replace(s.Target.Origin, "consumers.target", "utilisation", func() { c.Target = config.Share(s.Target.V) })
 	replace(s.Speed.Origin, "consumers.service", s.Speed.V.flag(), func() { c.Service.Rate, c.Service.Quantiles = new(s.threadRate()), nil })
-	if library, _ := clientlib.Lookup(s.Library.V); library != nil && !s.Assignor.Known() {
-		c.Assignor = scenario.Assignor(library.Assignor)
+	if library, _ := clientlib.Lookup(s.Library.V); library != nil {
+		c.Library = library.Name
+		if !s.Assignor.Known() {
+			c.Assignor = scenario.Assignor(library.Assignor)
+		}
 	}
 }

@@ -45,6 +45,7 @@ func (s *Setup) Scenario(ctx context.Context) (*scenario.Scenario, error) {
 		return nil, input.ConfigError(err)
 	}
 	s.offerFields(sc, o, none)
+	s.useOwnConsumers(sc)
 	if err := sc.Resolve(o); err != nil {
 		return nil, input.ConfigError(err)
 	}
@@ -100,6 +101,7 @@ func (s *Setup) resolveFile(ctx context.Context, o scenario.Options, factor floa
 		return nil, err
 	}
 	s.replaceFields(sc)
+	s.useOwnConsumers(sc)
 	if factor != 1 {
 		sc.Workload.Scale(factor)
 	}
@@ -153,7 +155,7 @@ func (s *Setup) ofInput(ctx context.Context) (*scenario.Scenario, error) {
 		Traffic: s.Input.Traffic, Topic: s.Hashing().Resized(slices.Max(s.Partitions.V)), Peak: s.Window.V, Seed: d.Seed, Target: s.Target.V,
 		Group: bench.Group{
 			Consumers: d.Consumers, // A stated group stays the same at every count.
-			Threads:   d.Threads, Assignor: d.Assignor,
+			Threads:   d.Threads, Assignor: d.Assignor, Library: d.ConsumerClient, Owners: s.liveOwners(),
 			Service: sim.Service{Rate: d.ConsumerRate, PerByte: d.By == placement.Bytes},
 		},
 	}, bench.PeakOptions{PeakRate: d.PeakRate, Growth: s.growthFactor(), RecordBytes: d.RecordBytes, MaxRecords: d.MaxSimulatedRecords})
@@ -200,6 +202,7 @@ func (s *Setup) ofPlan(ctx context.Context) (*scenario.Scenario, error) {
 	if len(s.Partitions.V) > 1 && now.Advice.Plans[0].Remedy() != plan.ShareGroup {
 		e.Group.Consumers = s.Consumers.V // The first count may have had no work for some.
 	}
+	s.describeAssignment(&e.Group, now.Advice)
 	sc := s.build(s.Name.V, e)
 	sc.Question = fmt.Sprintf("How does the plan (%s) run?", now.Advice.Plans[0].Choice)
 	sc.TablesFromTraffic = s.Plan.OwnInput

@@ -13,6 +13,7 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
@@ -91,6 +92,23 @@ func TestSimulateKeys(t *testing.T) {
 		}
 	}
 	cmdtest.Golden(t, "keys", text.String())
+}
+
+// Of 20 real franz-go groups of this size, 5 were overloaded, at up to 122%.
+func TestAStickyGroupShowsItsRange(t *testing.T) {
+	o := newStudy("example:airports", "")
+	o.Effort.MaxRecords = 3000
+	state(o, plan.Demand{PeakRate: 4000, ConsumerRate: 1000, Partitions: 48, Consumers: 9})
+	client, err := partition.Lookup("franz-go")
+	assert.NilError(t, err)
+	o.Client.Offer(client, setup.FromFlag)
+	o.Edits.Strategies = []string{"key-hash"}
+	outcome := simulate(t, o)
+	r := outcome.Results[0]
+	assert.Assert(t, r.Utilisation < 1 && r.Highest("utilisation") > 1, "%v", r.Intervals)
+	assert.Assert(t, r.OverloadedShare > 0.1 && finding.Has(r.Findings, finding.UnluckyAssignment))
+	screen := cmdtest.Encode(t, document.Text, View(remedy.All, outcome))
+	assert.Assert(t, strings.Contains(screen, "Depending on which partitions the assignor puts together"), screen)
 }
 
 func TestSimulateASavedPlan(t *testing.T) {

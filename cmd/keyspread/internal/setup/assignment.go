@@ -1,0 +1,56 @@
+package setup
+
+import (
+	"slices"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/clientlib"
+)
+
+// This file says what is known about which partitions share a consumer.
+
+// liveOwners returns the consumer of each partition in the live group. It returns nil without such a group, if the assignment is
+// incomplete, or if the question is about a group of another size or with another assignor.
+func (s *Setup) liveOwners() []int {
+	g := s.Live.Planned
+	if g == nil || s.isNewTopic() || s.Consumers.V != g.Readers(s.Live.Topic) {
+		return nil
+	}
+	if s.Assignor.Stated() && s.Assignor.V != g.Assignor {
+		return nil
+	}
+	if owners := g.Owners(s.Live.Topic); slices.Contains(s.Partitions.V, len(owners)) {
+		return owners
+	}
+	return nil
+}
+
+// libraryMatters reports whether the stated library of the consumers can give another assignment than that of the producers.
+func (s *Setup) libraryMatters() bool {
+	stated, _ := clientlib.Lookup(s.Library.V)
+	if stated == nil || s.Assignor.V.ServerSide() && stated != clientlib.KafkaStreams {
+		return false
+	}
+	guarantees := func(l *clientlib.Library) bool {
+		return assignor.Rule{Assignor: s.Assignor.V, Library: l.Name}.Guaranteed()
+	}
+	return !guarantees(stated) || !guarantees(clientlib.Of(s.Hashing().WithDefaults().Client))
+}
+
+// describeAssignment gives the group of a saved plan its library, the size from which it has grown, and any live assignment.
+func (s *Setup) describeAssignment(g *bench.Group, a *plan.Advice) {
+	g.Library, g.Owners = a.Demand.ConsumerClient, s.liveOwners()
+	if d := a.Demand; g.GrownFrom.Members == 0 && d.Partitions > 0 && d.Consumers > 0 {
+		g.GrownFrom = assignor.Size{Partitions: d.Partitions, Members: d.Consumers}
+	}
+}
+
+// useOwnConsumers lets a verification predict the group that it really starts, which is a new one of franz-go clients.
+func (s *Setup) useOwnConsumers(sc *scenario.Scenario) {
+	if c := &sc.Consumers; s.Purpose == Verifying {
+		c.Library, c.GrownFrom, c.Owners = clientlib.FranzGo.Name, assignor.Size{}, nil
+	}
+}
