@@ -63,11 +63,15 @@ func (a *Assignment) Replication() int {
 //
 // New partitions follow KRaft's StripedReplicaPlacer without racks. In each round, every broker leads
 // one partition, and the next brokers in order are its followers. The order is shuffled between rounds.
-// Kafka starts and shuffles at random. Grow always returns the same one of the possible outcomes.
-func (a *Assignment) Grow(n int) *Assignment {
+// Kafka starts and shuffles at random. Grow always returns the same one of the possible outcomes,
+// and [Report.Placements] gives the range over all of them.
+func (a *Assignment) Grow(n int) *Assignment { return a.grow(n, 0, rand.New(rand.NewPCG(1, 1))) }
+
+// grow starts the first round at the broker with the index first.
+func (a *Assignment) grow(n, first int, random *rand.Rand) *Assignment {
 	grown := *a
-	grown.Partitions = slices.Clone(a.Partitions)
-	order, random := slices.Clone(a.Brokers), rand.New(rand.NewPCG(1, 1))
+	grown.Partitions = slices.Grow(slices.Clone(a.Partitions), max(0, n-len(a.Partitions)))
+	order := slices.Concat(a.Brokers[first:], a.Brokers[:first])
 	for i := range n - len(a.Partitions) {
 		if i > 0 && i%len(order) == 0 {
 			random.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })

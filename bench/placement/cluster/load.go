@@ -46,6 +46,8 @@ type Report struct {
 	LeaderImbalance float64  `json:"leaderImbalance"` // most leaders on a broker / mean; 0 without leaders
 	Brokers         []Broker `json:"brokers"`         // busiest first: by NetworkOut, LeaderShare, then Leaders
 	WorstFailure    *Failure `json:"worstFailure"`    // nil with a single broker or without leaders
+	// Placements is nil unless Assumed is positive. Brokers and WorstFailure are then for only one possible placement.
+	Placements *Placements `json:"placements,omitempty"`
 }
 
 // A Broker is the load on one broker. Each network rate is the maximum over the time windows, and
@@ -89,6 +91,9 @@ func (a *Assignment) Load(t Traffic) *Report {
 	}
 	if len(a.Brokers) > 1 && r.Offline < r.Partitions {
 		r.WorstFailure = a.worstFailure(t)
+	}
+	if a.assumed > 0 {
+		r.Placements = a.placements(t)
 	}
 	return r
 }
