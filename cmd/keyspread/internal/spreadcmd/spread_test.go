@@ -6,9 +6,11 @@ import (
 	"io"
 	"math"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
+	"gonum.org/v1/gonum/stat/combin"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -358,4 +360,39 @@ func TestSpreadAssumesOnlyWhatIsNotGiven(t *testing.T) {
 		assert.NilError(t, err)
 		assert.DeepEqual(t, settings(got.Assumptions), c.want)
 	}
+}
+
+// TestMadeUpLeadersGiveARange compares the range with all placements: in each round, the brokers lead in any order.
+func TestMadeUpLeadersGiveARange(t *testing.T) {
+	o := newRequest("", 12)
+	o.Brokers, o.Replication = "3", 3
+	got, err := o.Run(t.Context(), "example:airports")
+	assert.NilError(t, err)
+
+	placements, total := [][3]float64{{}}, 0.0
+	for round := range slices.Chunk(got.Results[0].Load, 3) {
+		var next [][3]float64
+		for _, order := range combin.Permutations(3, 3) {
+			for _, led := range placements {
+				for i, broker := range order {
+					led[broker] += float64(round[i].Records)
+				}
+				next = append(next, led)
+			}
+		}
+		placements, total = next, total+float64(round[0].Records+round[1].Records+round[2].Records)
+	}
+	var shares []float64
+	for _, led := range placements {
+		shares = append(shares, slices.Max(led[:])/total)
+	}
+	slices.Sort(shares)
+	r := got.Brokers.Placements.LeaderShare
+	for percent, share := range map[int]float64{5: r.Low, 50: r.Median, 95: r.High} {
+		assert.Check(t, math.Abs(share-shares[len(shares)*percent/100]) < 0.01, "%d%%: %v", percent, share)
+	}
+
+	summary := strings.Join(SpreadView(remedy.All, got).Summary, " ")
+	want := fmt.Sprintf("The busiest of 3 brokers would lead partitions with %.0f%% to %.0f%% of the load.", 100*r.Low, 100*r.High)
+	assert.Check(t, strings.Contains(summary, want) && !strings.Contains(summary, "Broker "), summary)
 }

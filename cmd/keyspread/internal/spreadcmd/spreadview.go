@@ -56,11 +56,7 @@ func SpreadView(flags remedy.Flags, s *SpreadResults) *document.Document {
 		topKeyTables(d, layout.First(results, 12))
 	}
 	if s.Brokers != nil {
-		b := s.Brokers.Brokers
-		d.Summarize("Broker %d leads partitions with %s of the load, which is %s the mean of %s.", b[0].ID,
-			units.FormatPercent(b[0].LeaderShare), units.FormatRatio(b[0].LeaderShare*float64(len(b))),
-			units.Plural(len(b), "broker"))
-		balance.AddBrokers(d, s.Brokers)
+		balance.SummarizeBrokers(d, s.Brokers)
 	}
 	counts := layout.GroupBy(results, func(r *placement.Balance) int { return r.Partitions })
 	manyCounts := s.LoadsOmitted || len(counts) > chartedCounts

@@ -23,16 +23,35 @@ const (
 )
 
 // AddBrokers adds the load on each broker and the worst case with one broker down. A nil report adds nothing.
-// If the whole placement is assumed, the brokers differ only by chance, so one line stands for all unless d is verbose.
 func AddBrokers(d *document.Document, r *cluster.Report) {
 	if r == nil {
 		return
 	}
+	if r.Assumed > 0 {
+		d.Note("%s", BrokerSummary(r))
+	}
+	addBrokerDetails(d, r)
+}
+
+// SummarizeBrokers is like [AddBrokers], but makes the busiest broker's share of the load a part of the answer.
+// It names that broker only if all leaders are known.
+func SummarizeBrokers(d *document.Document, r *cluster.Report) {
+	if b, n := r.Brokers[0], len(r.Brokers); r.Assumed == 0 {
+		d.Summarize("Broker %d leads partitions with %s of the load, which is %s the mean of %s.", b.ID,
+			units.FormatPercent(b.LeaderShare), units.FormatRatio(b.LeaderShare*float64(n)), units.Plural(n, "broker"))
+	} else {
+		d.Summarize("%s", BrokerSummary(r))
+	}
+	addBrokerDetails(d, r)
+}
+
+// addBrokerDetails adds the table of brokers and its notes. If the whole placement is assumed, the brokers differ only
+// by chance, so those are left out unless d is verbose.
+func addBrokerDetails(d *document.Document, r *cluster.Report) {
 	const maxRows, busiest = 9, 5
 	note := d.Note
 	if rows := brokerRows(r); r.Assumed == r.Partitions {
-		d.Note("%s", BrokerSummary(r))
-		d.VerboseTable("").Rows = rows
+		d.VerboseTable("One placement that Kafka could choose").Rows = rows
 		note = d.Explain
 	} else if len(rows) <= maxRows {
 		d.Table("").Rows = rows
@@ -44,7 +63,7 @@ func AddBrokers(d *document.Document, r *cluster.Report) {
 		note("%s", describeFailure(r))
 	}
 	if r.Assumed > 0 {
-		note("The placement of %s on brokers is assumed, because Kafka randomises it.",
+		note("Kafka places %s at random. The table of brokers and the failure are for one possible placement.",
 			units.Plural(r.Assumed, "partition"))
 	}
 	for _, f := range []finding.Finding{
@@ -69,38 +88,6 @@ func AddBrokers(d *document.Document, r *cluster.Report) {
 	}
 	d.Explain("Leader imbalance is %s: the most leaders on one broker, divided by the mean.",
 		units.FormatRatio(r.LeaderImbalance))
-}
-
-// BrokerSummary gives the highest simulated load on any broker, in whole sentences. A nil report gives an empty string.
-func BrokerSummary(r *cluster.Report) string {
-	if r == nil {
-		return ""
-	}
-	b := highest(r)
-	in := units.Rate{PerSecond: b.NetworkIn, Bytes: r.Bytes}.InWords()
-	out := units.Rate{PerSecond: b.NetworkOut, Bytes: r.Bytes}.InWords()
-	disk := units.FormatBytes(b.Disk) + " of disk"
-	if !r.Bytes {
-		disk = "room for " + units.FormatNumber(b.Disk) + " records"
-	}
-	if b.DiskAtMost {
-		disk = "at most " + disk
-	}
-	broker := fmt.Sprintf("The busiest of %d brokers", len(r.Brokers))
-	if len(r.Brokers) == 1 {
-		broker = "The only broker"
-	}
-	switch {
-	case b.Live > 0:
-		return fmt.Sprintf("%s would receive %s, send %s and need %s, including %s of live data.", broker, in, out, disk, units.FormatBytes(b.Live))
-	case b.Disk > 0:
-		return fmt.Sprintf("%s would receive %s, send %s and need %s.", broker, in, out, disk)
-	case b.NetworkOut > 0:
-		return fmt.Sprintf("%s would receive %s and send %s.", broker, in, out)
-	case b.LeaderShare > 0:
-		return fmt.Sprintf("%s would lead the partitions of %s of the load.", broker, units.FormatPercent(b.LeaderShare))
-	}
-	return fmt.Sprintf("%s would lead %s.", broker, units.Plural(b.Leaders, "partition"))
 }
 
 // highest returns the busiest broker, with the highest input and disk of any. The one that sends most may not hold most.
@@ -143,6 +130,9 @@ func describeFailure(r *cluster.Report) string {
 	f, b := r.WorstFailure, r.WorstFailure.Busiest
 	text := fmt.Sprintf("If broker %d fails (the worst case), broker %d leads %s.", f.Broker, b.ID, units.Plural(b.Leaders,
 		"partition"))
+	if r.Assumed == r.Partitions { // The IDs would mean nothing.
+		text = fmt.Sprintf("If a broker fails, in the worst case another leads %s.", units.Plural(b.Leaders, "partition"))
+	}
 	switch {
 	case b.NetworkOut > 0:
 		text += fmt.Sprintf(" It then sends %s.", units.Rate{PerSecond: b.NetworkOut, Bytes: r.Bytes}.InWords())
