@@ -9,6 +9,7 @@ import (
 	"math"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/keyspread/keyspread/partition"
@@ -118,7 +119,8 @@ var (
 
 	// KafkaStreams is from StreamsConfig, which overrides some defaults of the Java consumer. Its producer is that of
 	// [Java]. A stream thread can poll again before it has processed a whole poll, so Poll is the worst case. Streams has
-	// an assignor of its own, which evens out the number of tasks and ignores their load, as round-robin does.
+	// an assignor of its own, which evens out the number of tasks and ignores their load, as round-robin does. But it is
+	// sticky, so it guarantees no assignment; see assignor.Rule.
 	KafkaStreams = &Library{
 		Name: "kafka-streams", Title: "Kafka Streams", Version: "4.4.0", names: []string{"ksqldb"},
 		Overflow: true, NamesPartition: "a StreamPartitioner", MetadataAge: 5 * time.Minute,
@@ -245,7 +247,7 @@ func Of(c *partition.Client) *Library {
 
 // OfMember returns the library of a member of a classic consumer group, or nil if its ID does not reveal that. The broker
 // makes the ID from the client ID and a UUID, so only a member that has kept the default client ID is recognised.
-// The libraries are [Java], [Librdkafka], [Sarama] and [FranzGo].
+// The libraries are [Java], [Librdkafka], [Sarama], [FranzGo] and [KafkaGo].
 func OfMember(group, id string) *Library {
 	parts := memberID.FindStringSubmatch(id)
 	if parts == nil {
@@ -254,6 +256,9 @@ func OfMember(group, id string) *Library {
 	clientID, number := parts[1], parts[2]
 	if number != "" && clientID == "consumer-"+group { // Java numbers the consumers of a process.
 		return Java
+	}
+	if strings.HasSuffix(clientID, " (github.com/segmentio/kafka-go)") { // It starts with the program and the host.
+		return KafkaGo
 	}
 	return map[string]*Library{"rdkafka": Librdkafka, "sarama": Sarama, "kgo": FranzGo}[clientID+number]
 }

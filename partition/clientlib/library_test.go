@@ -88,6 +88,7 @@ func TestOfMember(t *testing.T) {
 	for id, want := range map[string]*clientlib.Library{
 		"consumer-mail-2-14" + uuid: clientlib.Java, "rdkafka" + uuid: clientlib.Librdkafka,
 		"sarama" + uuid: clientlib.Sarama, "kgo" + uuid: clientlib.FranzGo,
+		"mail@host-1 (github.com/segmentio/kafka-go)" + uuid: clientlib.KafkaGo,
 		"consumer-1" + uuid: nil, "consumer-mail-2" + uuid: nil, "rdkafka-1" + uuid: nil, "rdkafka": nil, "": nil,
 	} {
 		assert.Check(t, clientlib.OfMember("mail-2", id) == want, id)

@@ -2,6 +2,7 @@ package lag
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -94,31 +95,62 @@ func (d *diagnosis) dealEvenly(readers map[string][]*track, members []*track) ma
 }
 
 // rangeAssignor returns the range assignor that fits the assignment and leaves some members too little, or "". That assignor
-// divides each topic by itself, and gives the first members what is left over. So with several small topics, the last members get
+// divides each topic by itself, and always gives the same members what is left over. So with several small topics, the others get
 // little or nothing.
 func (d *diagnosis) rangeAssignor() assignor.Assignor {
 	members := slices.DeleteFunc(slices.Clone(d.tracks), func(t *track) bool { return t.unowned })
-	// The order of the members follows from their instance IDs, which a table may lack. But a member that comes earlier has
-	// at least as many partitions, and lower ones.
-	slices.SortFunc(members, func(a, b *track) int {
-		return cmp.Or(len(b.Partitions)-len(a.Partitions), slices.Compare(a.Partitions, b.Partitions))
-	})
 	stated := cmp.Or(d.Assignor, assignor.Range)
 	topics := d.byTopic(d.everyPartition())
-	first, last := len(members[0].Partitions), len(members[len(members)-1].Partitions)
-	// If even the first member has only one partition of each topic, a further member gets nothing. A table leaves out such members.
+	fewest, most := extremes(members, func(t *track) int { return len(t.Partitions) })
+	// If even the member with the most has only one partition of each topic, a further member gets nothing. A table leaves out such members.
 	isRange := stated == assignor.Range || stated == assignor.ServerRange
-	fits := !d.Streams && isRange && (first-last >= 2 || first > 1 && first == len(topics))
-	for topic, partitions := range topics {
+	fits := !d.Streams && isRange && (most-fewest >= 2 || most > 1 && most == len(topics))
+	for topic := range topics {
 		fits = fits && !slices.ContainsFunc(members, func(t *track) bool { return t.Topics != nil && !slices.Contains(t.Topics, topic) })
-		for i, owner := range assignor.Range.Owners(len(partitions), len(members)) {
-			fits = fits && slices.Contains(members[owner].Partitions, partitions[i])
-		}
 	}
-	if !fits {
+	// Any member can lead the group, and the leader's library assigns the partitions.
+	byLibrary := func(library string) bool {
+		return d.follows(assignor.Rule{Assignor: stated, Library: library}, members)
+	}
+	if !fits || !slices.ContainsFunc(d.clients(), byLibrary) {
 		return ""
 	}
 	return stated
+}
+
+// follows reports whether a rule gives the members what they have, in any order of the members. If the rule does not
+// guarantee which partitions they get, only their numbers in each topic are compared.
+func (d *diagnosis) follows(r assignor.Rule, members []*track) bool {
+	var partitions [][]int
+	var topics []assignor.Topic
+	for _, ofTopic := range d.byTopic(d.everyPartition()) {
+		partitions, topics = append(partitions, ofTopic), append(topics, assignor.Topic{Partitions: len(ofTopic)})
+	}
+	numbers, has, gets := make([]int32, len(members)), make([][]int, len(members)), make([][]int, len(members))
+	for i, t := range members {
+		numbers[i], has[i] = int32(i), t.Partitions
+	}
+	group := assignor.NewGroup(1)
+	group.Library = r.Library
+	for topic, owners := range group.Rebalance(r.Assignor, topics, numbers) {
+		for i, owner := range owners {
+			gets[owner] = append(gets[owner], partitions[topic][i])
+		}
+	}
+	describe := func(assignment [][]int) (shares []string) {
+		for _, owned := range assignment {
+			share := d.byTopic(slices.Sorted(slices.Values(owned)))
+			if !r.Guaranteed() {
+				for topic := range share {
+					share[topic] = []int{len(share[topic])}
+				}
+			}
+			shares = append(shares, fmt.Sprint(share))
+		}
+		slices.Sort(shares)
+		return shares
+	}
+	return slices.Equal(describe(has), describe(gets))
 }
 
 // clients returns the value of [Group.Clients].

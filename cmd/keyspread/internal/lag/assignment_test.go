@@ -129,3 +129,30 @@ func TestAssignorSettingIsForTheClient(t *testing.T) {
 		}
 	}
 }
+
+func TestRangeOfKafkaGo(t *testing.T) {
+	const kafkaGo, uuid = "app@host-%d (github.com/segmentio/kafka-go)", "-0f8fad5b-d9cb-469f-a165-708677289501"
+	for name, c := range map[string]struct {
+		clientID string
+		owners   []int // Java's range assignor gives 0, 0, 1, 2, 3.
+		want     assignor.Assignor
+	}{
+		"sorted by the broker": {kafkaGo, []int{0, 1, 2, 3, 3}, assignor.Range},
+		"not sorted":           {kafkaGo, []int{3, 1, 0, 3, 2}, assignor.Range},
+		"other counts":         {kafkaGo, []int{0, 1, 2, 3, 3, 3}, ""},
+		"another library":      {"consumer-g-%d", []int{0, 1, 2, 3, 3}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := assigned(4, each(6, 500/float64(len(c.owners))), slices.Repeat([][]int{c.owners}, 6)...)
+			for i := range 4 {
+				h.Samples[1].Members[i].ID = fmt.Sprintf(c.clientID, i) + uuid
+			}
+			g := h.Diagnose()
+			checkScreen(t, g)
+			assert.Equal(t, g.Causes[0].Kind, lag.UnevenAssignment)
+			assert.Equal(t, g.Causes[0].Assignor, c.want)
+			text := strings.Join(g.Summary(), " ")
+			assert.Equal(t, strings.Contains(text, "a group of its own"), c.want != "", text)
+		})
+	}
+}

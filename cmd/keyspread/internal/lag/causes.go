@@ -396,6 +396,9 @@ func (g *Group) leaveRange(today assignor.Assignor) string {
 	if today == assignor.ServerRange {
 		return "Unless the group joins its topics by partition, set group.remote.assignor=uniform in the consumers."
 	}
+	if slices.Equal(g.Clients, []string{clientlib.KafkaGo.Name}) {
+		return "The round-robin of kafka-go also divides each topic by itself, so read each topic with a group of its own."
+	}
 	var settings []string
 	for _, l := range g.rangeLibraries() {
 		settings = append(settings, l.RoundRobin+" in "+l.Title)
