@@ -38,6 +38,7 @@ func defineAssign(r *runner) action {
 	bind(r, &o.Settings.Partitions, countList(limits.GroupPartitions), "partitions,p N,...",
 		"one partition count, or one per INPUT (default: detected, or 12)")
 	r.clientFlag(&o.Settings)
+	r.consumerClientFlag()
 	r.encodingFlag(&o.Settings)
 	r.byFlag(&o.By)
 	r.seedFlag()
@@ -46,6 +47,7 @@ func defineAssign(r *runner) action {
 	r.redactFlags()
 	return func() (*document.Document, error) {
 		o.Source = r.source
+		o.ConsumerClient = r.consumerClient()
 		o.StatedAssignors = r.isSet("assignor")
 		result, findings, err := o.Run(r.ctx, r.args)
 		if err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
 // An AssignRequest asks how assignors distribute the load of some topics over a consumer group.
@@ -25,7 +26,8 @@ type AssignRequest struct {
 	Topics          []assignment.Topic // with even loads, instead of inputs
 	Consumers       []int              // the sizes that the group has in turn; nil takes that of a scenario
 	Assignors       []assignor.Assignor
-	StatedAssignors bool // Assignors is not the default, so a scenario does not replace it
+	StatedAssignors bool   // Assignors is not the default, so a scenario does not replace it
+	ConsumerClient  string // the consumers' library, by any of its names; "" means that of the producers
 }
 
 // Run compares the assignors. Each path is an input with one or more topics. The findings are about those inputs.
@@ -57,12 +59,26 @@ func (o AssignRequest) Run(ctx context.Context, paths []string) (*assignment.Com
 		return nil, nil, exit.Usagef("the assignments would have %s; give fewer sizes in --consumers, or fewer assignors",
 			limits.Over(assigned, "partitions and consumers together", limits.Assigned))
 	}
-	result, err := assignment.Compare(ctx, g.topics, g.by, o.Assignors, o.Consumers)
+	result, err := assignment.Compare(ctx, g.topics, g.by, o.library(g.topics), o.Assignors, o.Consumers)
 	if err != nil {
 		return nil, nil, exit.UsageError(err)
 	}
 	result.Assumptions = g.assumptions
 	return result, g.findings, nil
+}
+
+// library returns the client library of the consumers. If the request does not name one, it is that of the first topic
+// whose keys were placed, or else Java.
+func (o AssignRequest) library(topics []assignment.Topic) *clientlib.Library {
+	name := o.ConsumerClient
+	for _, t := range topics {
+		name = cmp.Or(name, t.Client)
+	}
+	library, err := clientlib.Lookup(name)
+	if err != nil || library.Title == "" { // Not every partitioner is that of a Kafka library.
+		return clientlib.Java
+	}
+	return library
 }
 
 // takeDefaults completes the request with the consumer group of a scenario.

@@ -101,3 +101,33 @@ func TestAssignErrors(t *testing.T) {
 	_, err := assign(t, AssignRequest{Consumers: two}, "topics.txt")
 	cmdtest.Fails(t, err, exit.Failure, "spread KEYS -p 1")
 }
+
+func TestAssignUsesTheClientsRule(t *testing.T) {
+	inFolder(t, assignFiles)
+	for name, c := range map[string]struct {
+		client, consumerClient string
+		counts                 string // partitions of each consumer
+		note                   string
+	}{
+		"the default":      {"java", "", "[3 3 2 2]", ""},
+		"the producers'":   {"kafka-go-hash", "", "[2 3 2 3]", "With Kafka 4.2 or earlier"},
+		"the consumers'":   {"java", "kafka-go", "[2 3 2 3]", "With Kafka 4.2 or earlier"},
+		"Java's consumers": {"kafka-go-hash", "java", "[3 3 2 2]", ""},
+		"the same as Java": {"sarama", "", "[3 3 2 2]", ""},
+		"Kafka Streams":    {"java", "kafka-streams", "[3 3 2 2]", "its own task assignor"},
+		"not Kafka's":      {"kinesis", "", "[3 3 2 2]", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := AssignRequest{Placement: on(10).with(presets(t, c.client), ""), Consumers: []int{4}, ConsumerClient: c.consumerClient}
+			result, err := assign(t, o, "four.csv")
+			assert.NilError(t, err)
+			var counts []int
+			for _, consumer := range result.Assignments[0].Consumers {
+				counts = append(counts, len(consumer.Partitions))
+			}
+			assert.Equal(t, fmt.Sprint(counts), c.counts)
+			notes := fmt.Sprint(AssignView(result).Notes)
+			assert.Check(t, strings.Contains(notes, c.note) && (notes == "[]") == (c.note == ""), notes)
+		})
+	}
+}

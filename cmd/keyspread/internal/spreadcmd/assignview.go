@@ -31,7 +31,7 @@ func AssignView(r *assignment.Comparison) *document.Document {
 	}
 	d := &document.Document{
 		Title: "Consumer assignment: " + words.List(topics, 4),
-		Basis: fmt.Sprintf("Simulated with the assignors of Apache Kafka 4.4: %s.",
+		Basis: fmt.Sprintf("Simulated with the assignors of %s: %s.", assignorSource(r),
 			basis(units.Plural(partitions, "partition"), knownPartitioner(client, r.Assumptions), premises(r.Topics))),
 		Assumptions: wordAssumptions(r.Assumptions),
 		Rows:        assignRows(r, loads),
@@ -42,7 +42,7 @@ func AssignView(r *assignment.Comparison) *document.Document {
 	}
 	a := r.Assignments[0]
 	name := a.Assignor + " assignor"
-	if a.Assignor == string(assignor.Range) {
+	if a.Assignor == string(assignor.Range) && r.ConsumerClient == "" {
 		name = "range assignor (Java's default)"
 	}
 	d.Summarize("With %s and the %s, the busiest has %s the mean load.", units.Plural(len(a.Consumers), "consumer"), name,
@@ -82,6 +82,7 @@ func AssignView(r *assignment.Comparison) *document.Document {
 		d.Note("Member IDs and the timing of joins change some results. The table shows the median of %s, and their range.",
 			units.Plural(r.Groups, "simulated group"))
 	}
+	noteLibrary(d, r)
 	d.Explain("With group.protocol=consumer (KIP-848), the broker runs uniform (its default) or server-range.")
 	d.Explain("The assignor server-range is group.remote.assignor=range, which needs that protocol.")
 	define(d, t, []document.Term{

@@ -15,17 +15,20 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
 // A Comparison holds the consumer loads under several assignors and group sizes. It is computed from
 // partition loads without contacting a broker.
 type Comparison struct {
-	Basis       string           `json:"basis"`       // always "simulated"
-	By          placement.Weight `json:"by"`          // unit of load
-	Load        int64            `json:"load"`        // total over all topics
-	Topics      []Topic          `json:"topics"`      // sorted by name
-	Groups      int              `json:"groups"`      // groups simulated where results vary, with seeds 0, 1, …
-	Assignments []*Group         `json:"assignments"` // in the order of the group sizes, then of the assignors
+	Basis  string           `json:"basis"`  // always "simulated"
+	By     placement.Weight `json:"by"`     // unit of load
+	Load   int64            `json:"load"`   // total over all topics
+	Topics []Topic          `json:"topics"` // sorted by name
+	Groups int              `json:"groups"` // groups simulated where results vary, with seeds 0, 1, …
+	// ConsumerClient is the library whose assignors were used, as package clientlib names it. It is empty for Java.
+	ConsumerClient string   `json:"consumerClient,omitempty"`
+	Assignments    []*Group `json:"assignments"` // in the order of the group sizes, then of the assignors
 
 	Assumptions []finding.Assumption `json:"-"` // those of the topics' loads, for the caller to set
 }
@@ -53,8 +56,8 @@ type Group struct {
 	Idle            int            `json:"idle"`      // consumers without a partition
 	Moved           int            `json:"moved"`     // median number of partitions that changed owner
 
-	// UsefulConsumers is the smallest group that minimises Heaviest. It is nil for more than 500 partitions, and for
-	// [assignor.Uniform], whose result for a new group varies.
+	// UsefulConsumers is the smallest group that minimises Heaviest. It is nil for more than 500 partitions, and if
+	// the result for a new group varies, as with [assignor.Uniform].
 	UsefulConsumers *int `json:"usefulConsumers"`
 
 	ImbalanceMin *float64 `json:"imbalanceMin"`
@@ -86,9 +89,9 @@ func EvenTopic(name string, partitions int) Topic {
 }
 
 // Compare resizes a consumer group to each size in consumers in turn, and reports each assignor's
-// result. Each change is one rebalance, and random consumers leave. It fails if a topic is listed
-// twice, the total load overflows, or ctx ends.
-func Compare(ctx context.Context, topics []Topic, by placement.Weight, assignors []assignor.Assignor,
+// result, as the consumers' library runs it. Each change is one rebalance, and random consumers leave. It fails if a
+// topic is listed twice, the total load overflows, or ctx ends.
+func Compare(ctx context.Context, topics []Topic, by placement.Weight, library *clientlib.Library, assignors []assignor.Assignor,
 	consumers []int) (*Comparison, error) {
 	topics = slices.SortedFunc(slices.Values(topics), func(a, b Topic) int { return cmp.Compare(a.Topic, b.Topic) })
 	r := &Comparison{Basis: "simulated", By: by, Topics: topics}
@@ -97,6 +100,9 @@ func Compare(ctx context.Context, topics []Topic, by placement.Weight, assignors
 		return nil, err
 	}
 	r.Load = g.total
+	if library != clientlib.Java {
+		r.ConsumerClient = library.Name
+	}
 	// Large groups get fewer seeds, to answer within seconds. The count is odd, so that one group is the median. With
 	// fewer seeds, the reported extremes are more likely to miss a rare outcome.
 	const (
@@ -107,16 +113,17 @@ func Compare(ctx context.Context, topics []Topic, by placement.Weight, assignors
 	r.Groups = min(maxGroups, max(minGroups, work/len(consumers)/(len(g.sums)+slices.Max(consumers)))) | 1
 	r.Assignments = make([]*Group, len(consumers)*len(assignors))
 	for i, a := range assignors {
-		useful, err := g.usefulConsumers(ctx, a)
+		rule := assignor.Rule{Assignor: a, Library: library.Name}
+		useful, err := g.usefulConsumers(ctx, rule)
 		if err != nil {
 			return nil, err
 		}
 		groups := make([]*simulatedGroup, r.Groups)
-		if a == assignor.ByLoad || len(consumers) == 1 && a != assignor.Uniform {
+		if a == assignor.ByLoad || len(consumers) == 1 && g.formsAlike(rule) {
 			groups = groups[:1] // The seed cannot change the loads.
 		}
 		for seed := range groups {
-			groups[seed] = newSimulatedGroup(uint64(seed))
+			groups[seed] = newSimulatedGroup(rule, uint64(seed))
 		}
 		for step, n := range consumers {
 			before := len(groups[0].consumers)
@@ -124,7 +131,7 @@ func Compare(ctx context.Context, topics []Topic, by placement.Weight, assignors
 				if err := ctx.Err(); err != nil {
 					return nil, err
 				}
-				group.resize(a, g.topics, n)
+				group.resize(g.topics, n)
 			}
 			item := g.summarize(groups, n)
 			item.Assignor = string(a)
@@ -138,6 +145,7 @@ func Compare(ctx context.Context, topics []Topic, by placement.Weight, assignors
 
 // A simulatedGroup is one outcome of the random events in a consumer group.
 type simulatedGroup struct {
+	assignor  assignor.Assignor
 	group     *assignor.Group
 	random    *rand.Rand
 	consumers []int32
@@ -148,14 +156,16 @@ type simulatedGroup struct {
 	moved    int
 }
 
-func newSimulatedGroup(seed uint64) *simulatedGroup {
-	return &simulatedGroup{group: assignor.NewGroup(seed), random: rand.New(rand.NewPCG(seed, 0))}
+func newSimulatedGroup(r assignor.Rule, seed uint64) *simulatedGroup {
+	group := assignor.NewGroup(seed)
+	group.Library = r.Library
+	return &simulatedGroup{assignor: r.Assignor, group: group, random: rand.New(rand.NewPCG(seed, 0))}
 }
 
 // resize adds or removes consumers until there are n, and rebalances once. The group keeps its previous assignment, on
 // which the sticky assignors depend. Random consumers leave, because the result depends on which partitions they had,
 // and nobody chooses which consumer crashes.
-func (s *simulatedGroup) resize(a assignor.Assignor, topics []assignor.Topic, n int) {
+func (s *simulatedGroup) resize(topics []assignor.Topic, n int) {
 	for ; len(s.consumers) < n; s.joined++ {
 		s.consumers = append(s.consumers, s.joined)
 	}
@@ -163,7 +173,7 @@ func (s *simulatedGroup) resize(a assignor.Assignor, topics []assignor.Topic, n 
 		i := s.random.IntN(len(s.consumers))
 		s.consumers = slices.Delete(s.consumers, i, i+1)
 	}
-	owners := s.group.Rebalance(a, topics, s.consumers)
+	owners := s.group.Rebalance(s.assignor, topics, s.consumers)
 	load := make([]int64, s.joined)
 	for t := range owners {
 		for p, owner := range owners[t] {
@@ -271,10 +281,17 @@ func (g *groupLoads) lowerBound(n int) int64 {
 	return lowest
 }
 
+// formsAlike reports whether all new groups of one size get the same loads.
+func (g *groupLoads) formsAlike(r assignor.Rule) bool {
+	sticky := r.Assignor == assignor.Sticky || r.Assignor == assignor.CooperativeSticky
+	shufflesTopics := sticky && r.Library == clientlib.FranzGo.Name && len(g.topics) > 1
+	return r.Assignor != assignor.Uniform && !shufflesTopics
+}
+
 // usefulConsumers returns the smallest group size that minimises the busiest consumer's load.
-func (g *groupLoads) usefulConsumers(ctx context.Context, a assignor.Assignor) (*int, error) {
+func (g *groupLoads) usefulConsumers(ctx context.Context, r assignor.Rule) (*int, error) {
 	partitions := len(g.sums) - 1
-	if partitions > searchedPartitions || a == assignor.Uniform {
+	if partitions > searchedPartitions || !g.formsAlike(r) {
 		return nil, nil
 	}
 	// Sizes are tried in turn, because a larger group can be worse: one more consumer can bring two heavy partitions
@@ -287,8 +304,8 @@ func (g *groupLoads) usefulConsumers(ctx context.Context, a assignor.Assignor) (
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		group := newSimulatedGroup(0)
-		group.resize(a, g.topics, n)
+		group := newSimulatedGroup(r, 0)
+		group.resize(g.topics, n)
 		if group.heaviest < lowest {
 			useful, lowest = n, group.heaviest
 		}

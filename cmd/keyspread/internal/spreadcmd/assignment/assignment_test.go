@@ -13,12 +13,13 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd/assignment"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/clientlib"
 )
 
 func assign(t *testing.T, topics []assignment.Topic, assignors []assignor.Assignor,
 	members ...int) []*assignment.Group {
 	t.Helper()
-	r, err := assignment.Compare(context.Background(), topics, placement.Records, assignors, members)
+	r, err := assignment.Compare(context.Background(), topics, placement.Records, clientlib.Java, assignors, members)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -170,14 +171,14 @@ func TestAssignExtremes(t *testing.T) {
 
 func TestAssignLimits(t *testing.T) {
 	huge := []assignment.Topic{{Topic: "a", Load: []int64{math.MaxInt64}}, {Topic: "b", Load: []int64{1}}}
-	if _, err := assignment.Compare(context.Background(), huge, placement.Records, assignor.All(),
+	if _, err := assignment.Compare(context.Background(), huge, placement.Records, clientlib.Java, assignor.All(),
 		[]int{1}); err == nil || !strings.Contains(err.Error(), "exceeds") {
 		t.Errorf("int64 overflow: %v", err)
 	}
 	stopped, stop := context.WithCancel(context.Background())
 	stop()
 	if _, err := assignment.Compare(stopped, []assignment.Topic{assignment.EvenTopic("t", 3)},
-		placement.Partitions, assignor.All(), []int{1}); err != context.Canceled {
+		placement.Partitions, clientlib.Java, assignor.All(), []int{1}); err != context.Canceled {
 		t.Errorf("stopped: %v", err)
 	}
 	many := assign(t, []assignment.Topic{assignment.EvenTopic("t", 500+1)},
