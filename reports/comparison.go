@@ -250,6 +250,9 @@ func (c *Comparison) Warnings(word Worder) []document.Finding {
 			if f.Code == finding.OverQuota && f.Variant != finding.Rejected && !withLatency {
 				f.Severity = finding.Note
 			}
+			if f.Code == finding.UnluckyAssignment {
+				f = c.worstAssignments()
+			}
 			overload := f.Code == finding.FallsBehind || f.Code == finding.TemporaryOverload
 			if shown := overload && (r.Utilisation > 1 || onlyMigrations); !shown {
 				kept = append(kept, f)
@@ -257,6 +260,22 @@ func (c *Comparison) Warnings(word Worder) []document.Finding {
 		}
 		return kept
 	})
+}
+
+// worstAssignments returns one finding for all rows that have unlucky assignments, of which there must be one. The rows would
+// otherwise repeat a long warning with other figures.
+func (c *Comparison) worstAssignments() (worst finding.Finding) {
+	for _, r := range c.Results {
+		f, found := finding.Find(r.Findings, finding.UnluckyAssignment)
+		switch {
+		case !found:
+		case worst.Code == "":
+			worst = f
+		default:
+			worst.Variant, worst.Value, worst.Limit = finding.WorstOfSeveral, max(worst.Value, f.Value), max(worst.Limit, f.Limit)
+		}
+	}
+	return worst
 }
 
 func (c *Comparison) findings(word Worder, of func(*Row) []finding.Finding) (list []document.Finding) {

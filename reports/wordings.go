@@ -170,8 +170,9 @@ var wordings = map[finding.Code]wording.Wording{
 	},
 	finding.UnluckyAssignment: {
 		Harm: document.Disruption,
-		Risk: "The assignor does not guarantee which partitions share a consumer. In {{percent .Value}} of the groups that " +
-			"can form, a consumer is overloaded, at up to {{percent .Limit}}.",
+		Risk: "The assignor does not guarantee which partitions share a consumer. " +
+			wording.If(finding.WorstOfSeveral) + "In up to {{percent .Value}} of the groups that can form, a consumer is overloaded." +
+			"{{else}}In {{percent .Value}} of the groups that can form, a consumer is overloaded, at up to {{percent .Limit}}.{{end}}",
 		Advice: "Add consumers, or spread the load more evenly over the partitions.",
 	},
 	finding.KeyExceedsThread: {

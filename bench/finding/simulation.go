@@ -10,7 +10,7 @@ const (
 	// plan, Duration is the time window that is too long to show the overload. The Variant may be [RouterStart].
 	TemporaryOverload Code = "temporary-overload"
 	// UnluckyAssignment means that the typical assignment overloads no consumer, but too many of the others that the group can
-	// end up with do. Value is their share, and Limit the highest utilisation under any of them.
+	// end up with do. Value is their share, and Limit the highest utilisation under any of them. The Variant may be [WorstOfSeveral].
 	UnluckyAssignment Code = "unlucky-assignment"
 	// KeyExceedsThread means that one key needs more than a thread on one partition, for all or a part of the run.
 	// Value is the utilisation of that thread.
@@ -60,6 +60,9 @@ const NeverRecovers Variant = "never-recovers"
 // RouterStart is the variant of [TemporaryOverload] in which a consumer, or the thread of one key, is overloaded only while a
 // router learns the traffic. Duration is the time from the start of the run until that overload has ended.
 const RouterStart Variant = "router-start"
+
+// WorstOfSeveral is the variant of [UnluckyAssignment] that stands for several results, with the highest of each figure.
+const WorstOfSeveral Variant = "worst-of-several"
 
 // The variants of [OverQuota].
 const (

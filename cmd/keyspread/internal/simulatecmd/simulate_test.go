@@ -107,8 +107,16 @@ func TestAStickyGroupShowsItsRange(t *testing.T) {
 	r := outcome.Results[0]
 	assert.Assert(t, r.Utilisation < 1 && r.Highest("utilisation") > 1, "%v", r.Intervals)
 	assert.Assert(t, r.OverloadedShare > 0.1 && finding.Has(r.Findings, finding.UnluckyAssignment))
-	screen := cmdtest.Encode(t, document.Text, View(remedy.All, outcome))
+	screen := cmdtest.Encode(t, document.Text, Screen(remedy.All, outcome))
 	assert.Assert(t, strings.Contains(screen, "Depending on which partitions the assignor puts together"), screen)
+
+	other := *r
+	other.Result = new(*r.Result)
+	other.Findings = []finding.Finding{{Code: finding.UnluckyAssignment, Value: 0.45, Limit: 1.5}}
+	outcome.Results = append(outcome.Results, &other)
+	screen = strings.Join(strings.Fields(cmdtest.Encode(t, document.Text, Screen(remedy.All, outcome))), " ")
+	assert.Equal(t, strings.Count(screen, "of the groups that can form"), 1, screen)
+	assert.Assert(t, strings.Contains(screen, "In up to 45% of the groups"), screen)
 }
 
 func TestSimulateASavedPlan(t *testing.T) {
