@@ -27,6 +27,7 @@ var detailUnits = map[Code]map[string]string{
 
 	FallsBehind:        {"Value": "% utilisation", "Limit": "% of normal capacity"},
 	TemporaryOverload:  {"Value": "% utilisation"},
+	UnluckyAssignment:  {"Value": "% of the assignments", "Limit": "% utilisation"},
 	KeyExceedsThread:   {"Value": "% of a thread"},
 	SmallFetches:       {"Value": "% utilisation"},
 	FewLocks:           {"Value": "records/s", "Limit": "records/s"},
