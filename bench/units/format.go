@@ -199,6 +199,9 @@ func RoundDown(x float64, digits int) float64 {
 	return Round(math.Floor(x/last+slack)*last, digits)
 }
 
+// RoundUp is like [RoundDown], for a value that must not be too low.
+func RoundUp(x float64, digits int) float64 { return -RoundDown(-x, digits) }
+
 // significant rounds x to the given number of significant digits, but keeps all integer digits.
 func significant(x float64, digits int) string {
 	size := math.Abs(x)
