@@ -112,7 +112,7 @@ func (s *skewed) peak(key int) (highest float64) {
 
 // utilisation returns that of the busiest consumer, or of the thread of the largest part of a key, in any period.
 func (s *skewed) utilisation(routes [][]int, periods [][]float64) (highest float64) {
-	owners := assignor.Range.Owners(s.partitions, s.consumers)
+	owners := assignor.Rule{Assignor: assignor.Range}.Owners(s.partitions, s.consumers)
 	for _, rates := range periods {
 		loads := make([]float64, s.consumers)
 		for key, partitions := range routes {

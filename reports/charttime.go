@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports/document"
 )
@@ -33,6 +34,9 @@ type Outlook struct {
 	// Group is today's or the recommended consumer group, if that differs from the group of Counts[0], and otherwise nil. It is
 	// drawn as a dashed line, and its Noun names it, as in "today's 8 consumers".
 	Group *Option
+
+	// Schedule has the groups that follow each other in a plan, the first of which is Group. The dashed line then shows them all.
+	Schedule []plan.Stage
 }
 
 // after returns the utilisation of an option after some months.
@@ -94,12 +98,18 @@ func (c *Charts) Growth(o Outlook) *document.Chart {
 	note := fmt.Sprintf("With %s. %s", first.line(), c.groupAlong(curve{{Option: first}}))
 	if g := o.Group; g != nil {
 		name := fmt.Sprintf("%s on %s", g.Noun, units.Plural(g.Partitions, "partition"))
-		c.addGrowthLine(chart, o, *g, document.Line{Name: name, Colour: cmp.Or(g.Colour, document.Charcoal), Dashed: true})
+		line := document.Line{Name: name, Colour: cmp.Or(g.Colour, document.Charcoal), Dashed: true}
+		if len(o.Schedule) > 1 {
+			line.Name = "the plan's schedule on " + units.Plural(g.Partitions, "partition")
+			addSchedule(chart, o, line)
+		} else {
+			c.addGrowthLine(chart, o, *g, line)
+		}
 		note = fmt.Sprintf("With %s. On the solid lines, each partition has its own consumer.", first.line())
 		if first.Threads > 1 {
 			note = fmt.Sprintf("With %s. On the solid lines, each partition has its own consumer with %d threads.", first.line(), first.Threads)
 		}
-		if g.Threads != first.Threads {
+		if g.Threads != first.Threads && len(o.Schedule) < 2 {
 			note += fmt.Sprintf(" On the dashed line, a consumer has %s.", units.Plural(g.Threads, "thread"))
 		}
 	}
@@ -131,6 +141,29 @@ func (c *Charts) addGrowthLine(chart *document.Chart, o Outlook, option Option, 
 			Name: "after " + wholeMonths(months), Point: document.Point{X: months, Y: c.target()}, Colour: line.Colour,
 		})
 	}
+}
+
+// addSchedule draws a line that drops whenever the group grows, with a mark that names each group.
+func addSchedule(chart *document.Chart, o Outlook, line document.Line) {
+	const steps = 24 // for each stage, which then looks smooth
+	var before string
+	for _, st := range o.Schedule {
+		from, months := 12*st.FromYears, 12*math.Log(st.LastRate/st.Rate)/math.Log1p(o.PerYear)
+		for i := range steps + 1 {
+			part := float64(i) / steps * (1 - 1e-6) // A line is drawn in the order of X, so a stage must end before the next starts.
+			load := st.Utilisation * math.Pow(st.LastUtilisation/st.Utilisation, part)
+			line.Points = append(line.Points, document.Point{X: min(from+part*months, 12*o.Years), Y: load})
+		}
+		name := units.Plural(st.Consumers, "consumer")
+		if st.Threads > 1 {
+			name = fmt.Sprintf("%s × %d threads", name, st.Threads)
+		}
+		if name != before {
+			chart.Marks = append(chart.Marks, document.Mark{Name: name, Point: document.Point{X: from, Y: st.Utilisation}, Colour: line.Colour})
+		}
+		before = name
+	}
+	chart.Lines = append(chart.Lines, line)
 }
 
 // wholeMonths rounds to the nearest month, which is where a reader sees the mark.
@@ -175,6 +208,10 @@ func (c *Charts) growthTitle(o Outlook) string {
 		return plain
 	}
 	plural := first.Hashes && first.Partitions > 1 // Only such a count can be the subject of "last".
+	change := "must grow"
+	if len(o.Schedule) > 1 && o.Schedule[1].Threads > o.Schedule[0].Threads {
+		change = "needs more threads"
+	}
 	switch group := o.monthsWithin(*o.Group, c.target()); {
 	case group < 0 && plural:
 		return fmt.Sprintf("%s last for %s, but the group is too small already", count, period)
@@ -182,10 +219,10 @@ func (c *Charts) growthTitle(o Outlook) string {
 		return fmt.Sprintf("With %s, the group is too small already", count)
 	case group < lasts && plural:
 		return firstThatFits(
-			fmt.Sprintf("%s last for %s, but the group must grow after %s", count, period, wholeMonths(group)),
-			fmt.Sprintf("With %s, the group must grow after %s", count, wholeMonths(group)))
+			fmt.Sprintf("%s last for %s, but the group %s after %s", count, period, change, wholeMonths(group)),
+			fmt.Sprintf("With %s, the group %s after %s", count, change, wholeMonths(group)))
 	case group < lasts:
-		return fmt.Sprintf("With %s, the group must grow after %s", count, wholeMonths(group))
+		return fmt.Sprintf("With %s, the group %s after %s", count, change, wholeMonths(group))
 	}
 	return plain
 }

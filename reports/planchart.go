@@ -358,6 +358,7 @@ func (c *PlanCharts) growth() *document.Chart {
 		twoLimits = c.writesLimit(start.Utilisation, start.Written()) != writes
 		if !twoLimits || units.FormatLimit(c.advice.ConsumerTarget()) == units.FormatLimit(a.Demand.Utilisation) {
 			outlook.Group = new(c.beforeGrowth(group, charts, start.Headroom.Rate, c.evidence.Course))
+			outlook.Schedule = p.Schedule
 		}
 	}
 	chart := charts.Growth(outlook)

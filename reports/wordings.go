@@ -171,8 +171,8 @@ var wordings = map[finding.Code]wording.Wording{
 	finding.UnluckyAssignment: {
 		Harm: document.Disruption,
 		Risk: "The assignor does not guarantee which partitions share a consumer. " +
-			wording.If(finding.WorstOfSeveral) + "In up to {{percent .Value}} of the groups that can form, a consumer is overloaded." +
-			"{{else}}In {{percent .Value}} of the groups that can form, a consumer is overloaded, at up to {{percent .Limit}}.{{end}}",
+			wording.If(finding.WorstOfSeveral) + "In up to {{percent .Value}} of the possible assignments, a consumer is overloaded." +
+			"{{else}}In {{percent .Value}} of the possible assignments, a consumer is overloaded, at up to {{percent .Limit}}.{{end}}",
 		Advice: "Add consumers, or spread the load more evenly over the partitions.",
 	},
 	finding.KeyExceedsThread: {
@@ -312,6 +312,12 @@ var wordings = map[finding.Code]wording.Wording{
 	finding.UnknownSize: {
 		Risk: "Record sizes are unknown, and one partition receives {{rate .Value}}. If records are larger than " +
 			"{{bytes .Limit}}, that is over the 10 MB/s of writes that a partition typically sustains.",
+	},
+	finding.ShortRetention: {
+		Harm: document.Loss,
+		Risk: "The retention of {{timespan .Value}} is too short. An outage of {{seconds .Duration}} and the time to catch up take " +
+			"{{timespan .Limit}}, so Kafka can delete records that the consumers have not read.",
+		Advice: "Raise retention.ms to at least {{timespan .Limit}}, or plan for a shorter outage and a quicker recovery.",
 	},
 	finding.SuspectKey: {
 		Harm: document.Disruption,

@@ -22,6 +22,9 @@ const (
 	// UnknownSize means that a partition receives Value records/s of unknown size. Above Limit bytes each, they
 	// exceed the default throughput of a partition.
 	UnknownSize Code = "unknown-size"
+	// ShortRetention means that the topic keeps records for Value seconds, but an outage of Duration and the time to catch up
+	// take Limit seconds.
+	ShortRetention Code = "short-retention"
 	// SuspectKey means that the hot key Name, with the share Value of the traffic, is empty or is nearly all of the
 	// traffic. Subject, if set, is a remedy that needs no key.
 	SuspectKey Code = "suspect-key"

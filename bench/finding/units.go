@@ -42,6 +42,7 @@ var detailUnits = map[Code]map[string]string{
 	SharedLimit:      {"Count": "consumers", "Total": "partitions", "Value": "per second"},
 	AboveLimit:       {"Value": "% utilisation", "Limit": "% utilisation"},
 	UnknownSize:      {"Value": "records/s", "Limit": "bytes"},
+	ShortRetention:   {"Value": "s", "Limit": "s"},
 	SuspectKey:       {"Value": "% of the traffic"},
 	PlanMovesKeys:    {"Value": "% of the traffic"},
 	NoisyPlan:        {"Count": "records", "Total": "records", "Value": "% error"},

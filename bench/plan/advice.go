@@ -80,6 +80,9 @@ type Advice struct {
 	// nil unless lifting a single limit would change that.
 	Binding *Binding `json:"binding,omitempty"`
 
+	// OtherAssignor is set if the group's assignor guarantees no assignment, and one that does would allow a smaller group.
+	OtherAssignor *OtherAssignor `json:"otherAssignor,omitempty"`
+
 	// Drain estimates how long today's topic takes to empty once the producers pause for a rollout. It is nil for a new topic.
 	Drain *metrics.Drain `json:"drain,omitempty"`
 
@@ -195,6 +198,10 @@ func (a *Advice) CountLastsTo(p *Proposal) float64 {
 	if first := a.Plans[0]; p.Threads == first.Threads {
 		rate = max(rate, first.Headroom.Rate)
 	}
+	// Real keys can hash worse than the trials, and the largest group then reaches its limit sooner.
+	if stages := p.Schedule; stages != nil && a.Demand.growth() == 1 && len(p.HotKeys) == 0 && a.Demand.LatencyP99Seconds == 0 {
+		rate = max(p.Headroom.Rate, min(rate, stages[len(stages)-1].LastRate))
+	}
 	return rate
 }
 
@@ -212,6 +219,7 @@ func (a *Advice) AddFindings(findings ...finding.Finding) {
 	for _, p := range a.Plans {
 		p.Feasible = false
 		p.Obstacle = Blocked
+		p.Schedule = nil
 	}
 	a.Routing = nil
 	a.Unfit = nil
@@ -221,6 +229,7 @@ func (a *Advice) AddFindings(findings ...finding.Finding) {
 	a.Stated = nil
 	a.Faster = nil
 	a.Binding = nil
+	a.OtherAssignor = nil
 	a.Drain = nil
 	a.Oversized = nil
 	a.KeyMargin = nil
@@ -313,14 +322,17 @@ type Count struct {
 	// SmallerRate is the rate that Smaller would handle, with the routing and the threads of the plan.
 	SmallerRate float64 `json:"smallerRate,omitempty"`
 
-	// WithoutThreads is the size that the same routing would need with only the threads of Demand.Threads, which is usually one.
-	// It is nil for an existing topic, for a plan that adds no threads, and if no such group would work.
+	// WithoutThreads is the recommendation if Demand.MaxThreads allows only the threads of Demand.Threads, which is usually one.
+	// It is nil for an existing topic, for a plan that adds no threads, and if there would be no plan.
 	WithoutThreads *Size `json:"withoutThreads,omitempty"`
 }
 
-// A Size is a partition count with a group whose consumers get no further threads; see [Count.WithoutThreads] and
-// [StatedGroup.FewestToKeepUp].
+// A Size is a partition count with a group whose consumers get no further threads; see [Count.WithoutThreads],
+// [OtherAssignor] and [StatedGroup.FewestToKeepUp].
 type Size struct {
+	// Choice is the option of the plan that has this size. It is empty for [StatedGroup.FewestToKeepUp].
+	Choice Choice `json:"choice,omitempty"`
+
 	// Partitions is the partition count of the topic.
 	Partitions int `json:"partitions"`
 
@@ -392,8 +404,11 @@ type Binding struct {
 	// Limit is the part of the demand to lift.
 	Limit Limit `json:"limit"`
 
-	// Plan is the cheapest plan without that limit.
+	// Plan is the recommendation for Demand.
 	Plan *Proposal `json:"plan"`
+
+	// Demand is that of the advice, with the limit raised just far enough.
+	Demand Demand `json:"-"`
 }
 
 // A Proposal is a plan: the cheapest way to carry out one option, with its size, its loads and its costs. Use it only if
@@ -415,6 +430,9 @@ type Proposal struct {
 
 	// Obstacle says why the plan is not feasible. It is empty for a feasible plan.
 	Obstacle Obstacle `json:"obstacle,omitempty"`
+
+	// GivesWay is true for a plan of [Consumers] that Demand.Choice cannot select, because that choice also allows today's group.
+	GivesWay bool `json:"-"`
 
 	// Partitions is the partition count of the topic once the plan is carried out.
 	Partitions int `json:"partitions"`
@@ -439,14 +457,24 @@ type Proposal struct {
 	// ThreadsToday is the number of threads in each of those consumers, and is set whenever ConsumersToday is.
 	ThreadsToday int `json:"threadsToday,omitempty"`
 
+	// Schedule has the groups to run as the peak rises, in that order. With growth, it leads from the group to start with to
+	// that of Consumers and Threads at the horizon. Without growth, it starts with the plan's group, and ends with the largest
+	// one that is useful on these partitions, so that it has the sizes for an autoscaler.
+	//
+	// Only a feasible first plan has a schedule, and not one for [Quota] or with a Containment or a Wait.
+	Schedule []Stage `json:"schedule,omitempty"`
+
 	// Poll has the settings that the consumers need, such as a lower max.poll.records. It is nil if the defaults of their
 	// library cause no evictions. A share group always has it.
 	Poll *Poll `json:"poll,omitempty"`
 
 	// Utilisation is the load of the busiest consumer in its busiest window, divided by its capacity. Above 1, its lag grows.
 	// With threads, it is the utilisation of the one thread that processes the largest key, if that is higher. For generated
-	// keys, it is the median over many key sets.
+	// keys, it is the median over many key sets, and for a sticky assignor the median over many assignments.
 	Utilisation float64 `json:"utilisation"`
+
+	// Variation says how Utilisation depends on the hashes of generated keys, and on the assignment.
+	Variation
 
 	// UtilisationOneDown is like Utilisation while one consumer is down, as during a rolling restart. It is nil for a group of
 	// one, which then stops.
@@ -594,6 +622,7 @@ func (p *Proposal) AtStart() *Proposal {
 	}
 	first.Utilisation = h.TodayUtilisation
 	first.UtilisationOneDown = h.TodayUtilisationOneDown
+	first.Variation = h.TodayVariation
 	first.CarriedRate = h.TodayCarriedRate
 	first.WriteUtilisation = &h.TodayWriteUtilisation
 	first.Headroom = &Headroom{Rate: h.TodayRate}
@@ -669,6 +698,9 @@ const (
 	// PartitionLimit is the write throughput of a partition, Demand.PartitionRate.
 	PartitionLimit Limit = "partition-rate"
 
+	// AssignmentLimit is the rule that at most 2% of the assignments of a sticky assignor may be overloaded; see [Variation].
+	AssignmentLimit Limit = "assignments"
+
 	// RecoveryLimit is the need to clear a backlog, as in Demand.OutageSeconds and Demand.DrainSeconds.
 	RecoveryLimit Limit = "recovery"
 
@@ -694,11 +726,11 @@ const (
 // Headroom says how much a plan can take beyond the traffic that it was sized for: growth, a new hot key, and an outage. Except
 // for NewKeyRate, its rates are those of the whole topic, if all keys grow alike.
 type Headroom struct {
-	// Rate is the rate at which a consumer or a partition reaches the target. For a plan that is above the target, it is below
+	// Rate is the rate at which a consumer or a partition reaches the target, or the group its [AssignmentLimit]. For a plan that is above the target, it is below
 	// the rate that was planned for.
 	Rate float64 `json:"rate"`
 
-	// TodayRate is like Rate for the group to start with; see [Proposal.ConsumersToday]. This field and the next four are set
+	// TodayRate is like Rate for the group to start with; see [Proposal.ConsumersToday]. This field and the next five are set
 	// only if the traffic grows, and only for the first plan and for [Today].
 	TodayRate float64 `json:"todayRate,omitempty"`
 
@@ -713,6 +745,9 @@ type Headroom struct {
 
 	// TodayWriteUtilisation is like [Proposal.WriteUtilisation] at today's peak. It is 0 if no write limit applies.
 	TodayWriteUtilisation float64 `json:"todayWriteUtilisation,omitempty"`
+
+	// TodayVariation is the variation of TodayUtilisation.
+	TodayVariation Variation `json:"todayVariation,omitzero"`
 
 	// ActRate is the rate at which it is time to act, because another plan becomes cheaper, or else a consumer reaches its
 	// capacity. It is set only if the recommendation is to change nothing, although today's setup is above the target.

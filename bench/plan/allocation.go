@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"encoding/binary"
 	"fmt"
 	"slices"
 
@@ -19,6 +20,7 @@ type allocation struct {
 	partitions int
 	consumers  int                 // at most partitions
 	spare      bool                // one more consumer has no partition, and takes over from any other
+	reassigned bool                // the group gives up Demand.Assignment, even if it keeps its size
 	threads    int                 // per consumer, at least 1
 	shared     bool                // a share group; each of the threads is then a consumer of its own
 	keyless    bool                // producers send no key, so every partition gets the same load
@@ -205,3 +207,12 @@ func (a *allocation) router(digests *keytable.Digests) func(key int) []int {
 type owners []int
 
 func (a *allocation) eachPartition() owners { return partitionNumbers[:a.partitions] }
+
+// id returns a value that is the same only for equal owners.
+func (o owners) id() string {
+	id := make([]byte, 0, 2*len(o))
+	for _, owner := range o {
+		id = binary.AppendUvarint(id, uint64(owner))
+	}
+	return string(id)
+}

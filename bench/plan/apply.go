@@ -25,6 +25,10 @@ type Load struct {
 	// Utilisation is the load of the busiest consumer in its busiest window, divided by its capacity.
 	Utilisation float64
 
+	// Variation is like that of a [Proposal]. A load that [Variation.DependsOnLuck] does not fit, unless Demand.Assignment shows
+	// what runs now.
+	Variation
+
 	// OneKey is true if Utilisation is that of the thread that processes one key, so that more threads would not help.
 	OneKey bool
 
@@ -64,8 +68,9 @@ type Load struct {
 	// Partitions, Consumers and Threads are the sizes that were judged. Consumers includes any that have no partition.
 	Partitions, Consumers, Threads int
 
-	// HorizonFits is true if the load does not fit, but would with the group that the plan has for its horizon.
-	HorizonFits bool
+	// LaterGroup is the first group of the plan's schedule with which a load that does not fit would. It has only Consumers and
+	// Threads, and is nil if there is none.
+	LaterGroup *Stage `json:",omitempty"`
 
 	// EnoughConsumers is the fewest consumers, with the same Threads, with which a load that does not fit would. It is 0 if more
 	// consumers do not help, or if a short search finds no such group.
@@ -174,6 +179,13 @@ func (s *situation) load(best *Proposal, m model) *Load {
 	// A plan is often just below its limit, so another sample of the same traffic exceeds that by chance. A check that
 	// failed then would soon be ignored. An overload is never excused.
 	result.Fits = result.Utilisation <= 1+roundingSlack && m.withinError(alloc)
+	if alloc.quotas == nil {
+		result.Variation = m.variation(alloc)
+	}
+	if result.DependsOnLuck() && result.Utilisation <= 1 && d.observed(alloc) == nil {
+		result.Fits = false
+		result.Findings = append(result.Findings, m.unluckyAssignment(alloc))
+	}
 	if best.LetsBurstsWait() && !result.Fits {
 		simulator{m, newRuns(m, nil)}.applyWait(result, alloc)
 	}
@@ -191,8 +203,12 @@ func (s *situation) load(best *Proposal, m model) *Load {
 // findLargerGroups says in a load that does not fit which groups would.
 func (s *situation) findLargerGroups(load *Load, best *Proposal, m model) {
 	fits := func(consumers, threads int) bool { return s.withGroup(consumers, threads).load(best, m).Fits }
-	if consumers, threads := best.group(true); best.ConsumersToday > 0 && (consumers != load.Consumers || threads != load.Threads) {
-		load.HorizonFits = fits(consumers, threads)
+	planned := slices.Concat(best.Schedule, []Stage{{Consumers: best.Consumers, Threads: max(1, best.Threads)}})
+	for _, st := range planned {
+		isLater := st.Threads > load.Threads || st.Threads == load.Threads && st.Consumers > load.Consumers
+		if best.ConsumersToday > 0 && isLater && load.LaterGroup == nil && fits(st.Consumers, st.Threads) {
+			load.LaterGroup = &Stage{Consumers: st.Consumers, Threads: st.Threads}
+		}
 	}
 	// A group that shares a consumer with an overloaded key is no way out, and each try for waiting bursts replays the trace.
 	most := s.alloc.partitions
@@ -205,7 +221,12 @@ func (s *situation) findLargerGroups(load *Load, best *Proposal, m model) {
 	}
 	// A bisection would not do, because one more consumer can put two hot partitions together.
 	const tries = 32 // Each can take a pass over a trace.
-	for n := fewest; n < fewest+tries && load.EnoughConsumers == 0; n++ {
+	step := 1
+	if s.alloc.shared { // With any other size, some members divide their time between two partitions.
+		step = s.alloc.partitions
+		fewest = (fewest + step - 1) / step * step
+	}
+	for n := fewest; n < fewest+tries*step && load.EnoughConsumers == 0; n += step {
 		if fits(n, load.Threads) {
 			load.EnoughConsumers = n
 		}
@@ -242,20 +263,28 @@ func (a *Advice) judgeTimes(c Conditions, s *situation, m model, load *Load) err
 	return nil
 }
 
-// Experiment is [Advice.ExperimentUnder] for the input of the plan, at its horizon. Running it with [Runner] reproduces
-// [Proposal.Simulation].
+// Experiment is like [Advice.ExperimentUnder] for the input of the plan, at its horizon. Running it with [Runner] reproduces
+// [Proposal.Simulation]. So if the assignor guarantees no assignment, the experiment has only the plan's typical one.
 func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (*bench.Experiment, error) {
-	return a.ExperimentUnder(Conditions{AtHorizon: true, PlannedInput: true}, t, topic)
+	e, _, err := a.experiment(Conditions{AtHorizon: true, PlannedInput: true}, t, topic)
+	return e, err
 }
 
 // ExperimentUnder returns the experiment that simulates the first plan under some traffic, for example to run it with other
 // strategies or settings. It has the rate, the partitions and the group that [Advice.ApplyUnder] judges for the same arguments,
 // and it has the same errors.
-func (a *Advice) ExperimentUnder(c Conditions, t *traffic.Traffic, topic partition.Topic) (_ *bench.Experiment, err error) {
+func (a *Advice) ExperimentUnder(c Conditions, t *traffic.Traffic, topic partition.Topic) (*bench.Experiment, error) {
+	e, s, err := a.experiment(c, t, topic)
+	if err == nil { // A run then judges all assignments, unless one was observed.
+		e.Group.Owners = s.demand.observed(s.alloc)
+	}
+	return e, err
+}
+
+func (a *Advice) experiment(c Conditions, t *traffic.Traffic, topic partition.Topic) (_ *bench.Experiment, s *situation, err error) {
 	defer fault.Recover(&err)
-	s, err := a.situate(c, t, topic)
-	if err != nil {
-		return nil, err
+	if s, err = a.situate(c, t, topic); err != nil {
+		return nil, nil, err
 	}
 	e := simulator{s.model, newRuns(s.model, nil)}.experimentFor(s.alloc, s.demand.Seed)
 	if s.alloc.shared {
@@ -270,5 +299,5 @@ func (a *Advice) ExperimentUnder(c Conditions, t *traffic.Traffic, topic partiti
 		e.Traffic = new(*e.Traffic)
 		e.Traffic.Findings = finding.Merge(e.Traffic.Findings, []finding.Finding{f})
 	}
-	return e, nil
+	return e, s, nil
 }

@@ -66,7 +66,7 @@ func (a *Advice) Deployed() (Demand, error) {
 		d.Base.HorizonConsumers = best.Consumers
 		d.Base.HorizonThreads = best.Threads
 	}
-	d.Partitions = a.Routing.Partitions
+	d.Partitions, d.Assignment = a.Routing.Partitions, nil
 	// A plan with growth starts with the group for today, so that is the one which runs.
 	d.Consumers = cmp.Or(best.ConsumersToday, best.Consumers)
 	d.Threads = cmp.Or(best.ThreadsToday, best.Threads)

@@ -3,7 +3,6 @@ package plan
 import (
 	"cmp"
 	"context"
-	"slices"
 	"time"
 
 	"github.com/keyspread/keyspread/bench"
@@ -153,6 +152,7 @@ func (cf confirmer) letBurstsWait(ctx context.Context, r *remedy) error {
 		}
 		if wait != nil {
 			c.wait = wait
+			c.unlucky *= wait.MeanUtilisation / c.utilisation
 			c.utilisation = wait.MeanUtilisation
 			c.risk = 0 // The trials count the overloads of one window, which this candidate accepts.
 			cf.price(c)
@@ -161,16 +161,6 @@ func (cf confirmer) letBurstsWait(ctx context.Context, r *remedy) error {
 		}
 	}
 	return nil
-}
-
-// waitingGroup returns a larger group that lets bursts wait, or nil.
-func (cf confirmer) waitingGroup(ctx context.Context) (*candidate, error) {
-	if !cf.simulator().mayWait() || !slices.Contains(cf.allowed(), Consumers) {
-		return nil, nil
-	}
-	r := &remedy{choice: Consumers, obstacle: Overloaded}
-	err := cf.letBurstsWait(ctx, r)
-	return r.candidate, err
 }
 
 // waitingSizes lists the allocations that letBurstsWait tries, smallest first.
@@ -210,6 +200,9 @@ func (cf confirmer) acceptedWait(ctx context.Context, c *candidate) (*Wait, erro
 		limit /= weights.carriedPeaks
 	}
 	wait := cf.simulator().waitOf(c.allocation)
+	if wait != nil && c.unlucky*wait.MeanUtilisation/c.utilisation > 1 { // Under an unlucky assignment, the backlog would not drain.
+		return nil, nil
+	}
 	if wait == nil || wait.MeanUtilisation > limit || wait.P99Seconds*weights.latencyMargin > d.LatencyP99Seconds {
 		return nil, nil
 	}

@@ -124,10 +124,20 @@ func (s space) groups(choice Choice, partitions int) []int {
 	case ShareGroup: // Its members are the threads of the allocation.
 		return []int{partitions}
 	case Consumers:
-		fewest++ // Today's size is the candidate of Today.
+		if !d.wastesConsumers() {
+			fewest++ // Today's size is the candidate of Today.
+		}
 	}
 	if s.lowRisk { // A size between the useful ones still relieves some partitions, which can be just enough.
 		list = append(list, most)
+	}
+	// Under a sticky assignor, each further consumer makes it less likely that two hot partitions meet.
+	if s.isSettled(partitions) && !d.rule().Guaranteed() && !s.evenKeys && !choice.ListsKeys() && choice != Overflow {
+		stepDivisor := 16                // Every size up to 32 is tried, and then steps of 6%. Each takes all assignments.
+		if s.Origin.HasGeneratedKeys() { // Each also takes the key sets.
+			stepDivisor = 5
+		}
+		list = slices.AppendSeq(list, sizes(fewest, most, stepDivisor))
 	}
 	mostEach := partitions
 	if !s.isSettled(partitions) { // Under a write limit, a fast consumer needs several partitions to be kept busy.

@@ -8,6 +8,7 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/sim"
@@ -98,7 +99,7 @@ type backlog struct {
 
 // backlogsByConsumer returns the partitions of each consumer, in the window that has the busiest consumer.
 func (b backlogs) backlogsByConsumer(a allocation) [][]backlog {
-	owners, byWindow := b.owners(a), b.partitionRates(a)
+	owners, byWindow := b.ownersFound(roughly, a), b.partitionRates(a)
 	var window int
 	var highest float64
 	for i, rates := range byWindow {
@@ -267,4 +268,18 @@ func (b backlogs) promisedCatchUp(c *candidate) float64 {
 	luck := math.Sqrt(2 * math.Log(float64(c.consumers)) * variance)
 	root := (luck + math.Sqrt(luck*luck+4*(1-u)*outage)) / (2 * (1 - u))
 	return max(1, c.slowdown) * (root*root - outage)
+}
+
+// shortRetention returns a blocker if the topic would delete records before the group has recovered from the demand's outage.
+// Only a group that starts at once and never falls back reads each record before it is older than the outage, so the retention
+// must also cover the time to catch up.
+func (d *Demand) shortRetention() []finding.Finding {
+	needed := d.OutageSeconds + d.DrainSeconds
+	if d.OutageSeconds == 0 || d.RetentionSeconds == 0 || d.RetentionSeconds >= needed || d.Compacted {
+		return nil
+	}
+	return []finding.Finding{{
+		Code: finding.ShortRetention, Severity: finding.Blocker,
+		Value: d.RetentionSeconds, Limit: needed, Duration: time.Duration(d.OutageSeconds * 1e9),
+	}}
 }

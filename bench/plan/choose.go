@@ -27,7 +27,7 @@ func (ch chooser) choices() []Choice {
 		case Today:
 			return d.Partitions == 0
 		case Consumers:
-			return d.groupToday() == d.Partitions
+			return d.groupToday() == d.Partitions && !d.wastesConsumers()
 		case Threads:
 			return d.mostThreads() == d.threadsToday()
 		case Partitions:

@@ -36,7 +36,7 @@ func (cf confirmer) decide(ctx context.Context, quotas, review bool) (decided de
 	if err := cf.simulator().findIdleLatency(ctx); err != nil {
 		return decided, err
 	}
-	if decided.remedies, err = cf.remedies(ctx, review); err != nil {
+	if decided.remedies, err = cf.remedies(ctx, cf.choices(), review); err != nil {
 		return decided, err
 	}
 	if cf.recommend(decided.remedies).obstacle != "" {
@@ -74,15 +74,15 @@ type remedy struct {
 	throttled *throttled // only for Quota
 }
 
-// remedies returns the cheapest candidate of every choice, in the order of [Choices]. The remedies that the demand
+// remedies returns the cheapest candidate of each choice, in the same order. The remedies that the demand
 // forbids have a size too, which shows what a permission would gain. They are simulated only if it would gain
 // something, or for the charts of a review.
-func (cf confirmer) remedies(ctx context.Context, review bool) (list []*remedy, err error) {
+func (cf confirmer) remedies(ctx context.Context, choices []Choice, review bool) (list []*remedy, err error) {
 	// Simulations take most of the time. Today is always simulated, because every plan is compared with it.
 	shown := func(r *remedy) bool {
 		return r.candidate != nil && (r.obstacle == "" || r.choice == Today || cf.suffices(r.candidate) || review && r.choice.treatsHotKeys())
 	}
-	for _, choice := range cf.choices() {
+	for _, choice := range choices {
 		r := cf.size(ctx, choice)
 		if err := cf.letBurstsWait(ctx, r); err != nil {
 			return nil, err

@@ -303,7 +303,7 @@ func (de describer) describeFlood(out *Proposal, f *flood, others *remedy) {
 		a.fitting = sameKeys.fitting(Isolated, f.demand, a.partitions)
 		de.rollout.addSwitch(out, a)
 	}
-	out.Containment = c
+	out.Containment, out.Variation = c, Variation{}
 	out.OtherUtilisation = &others.utilisation
 	out.Headroom = margins{f.others.model}.headroom(others.candidate)
 	out.CarriedRate = counter{f.others.space}.carried(others.allocation)

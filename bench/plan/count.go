@@ -226,10 +226,7 @@ func (k counter) countWithoutWriteLimit(c *candidate) int {
 	if k.demand.To > 0 || k.demand.writeLimit() >= k.demand.consumerLimit()*float64(c.threads) {
 		return 0
 	}
-	unlimited := with(k, func(d *Demand) {
-		d.PartitionRate = cmp.Or(d.PartitionRate, DefaultPartitionRate())
-		d.PartitionRate.PerSecond = UnlimitedRate
-	})
+	unlimited := with(k, func(d *Demand) { d.setWriteRate(UnlimitedRate) })
 	count, threaded := counter{unlimited.space}.lastingCounts(c.choice)
 	if c.threadsEach() > k.demand.threadsToday() || c.hasThreads() && !k.isNew {
 		count = threaded

@@ -69,7 +69,7 @@ func TestReasonsForACount(t *testing.T) {
 	assert.Check(t, !explain(p, Partitions, keyHash(48)).UnevenKeys && explain(oneKey(t, Demand{PeakRate: 240}, 79), Partitions, keyHash(24)).UnevenKeys)
 
 	p = evenLoad(t, Demand{PeakRate: 450, PerThread: true})
-	assert.DeepEqual(t, explain(p, Threads, setup(6, 2, 8)), &Count{RequiredRate: 900, WithoutThreads: &Size{Partitions: 12, Consumers: 7, Utilisation: 0.75}}, rounding)
+	assert.DeepEqual(t, explain(p, Threads, setup(6, 2, 8)), &Count{RequiredRate: 900, WithoutThreads: &Size{Choice: Partitions, Partitions: 12, Consumers: 7, Utilisation: 0.75}}, rounding)
 	p = evenLoad(t, Demand{PeakRate: 450, Partitions: 5})
 	assert.DeepEqual(t, explain(p, Partitions, keyHash(15)), &Count{RequiredRate: 900, Smaller: 10, SmallerRate: 800}, rounding)
 }

@@ -53,7 +53,8 @@ type Demand struct {
 	// then required. Real keys can only be less even, so such a plan is optimistic.
 	AssumeEvenLoad bool `json:"-"`
 
-	// GrowthPerYear is the compound growth of the traffic, such as 0.3 for 30% a year. It has no effect without HorizonYears.
+	// GrowthPerYear is the compound growth of the traffic, such as 0.3 for 30% a year. It has no effect without HorizonYears,
+	// or if it is negative, because a plan must also hold today.
 	GrowthPerYear float64 `json:"growthPerYear,omitempty"`
 
 	// HorizonYears is how long the plan must last. Plans are sized for PeakRate × (1 + GrowthPerYear)^HorizonYears, which other
@@ -124,7 +125,8 @@ type Demand struct {
 	// advice, because the load on the brokers follows from the replicas in Cluster.
 	Replication int `json:"replication,omitempty"`
 
-	// RetentionSeconds is how long the topic keeps a record, or 0 if unknown. It is for the disk space in [Advice.Brokers].
+	// RetentionSeconds is how long the topic keeps a record, or 0 if unknown. It gives the disk space in [Advice.Brokers].
+	// Unless the topic is Compacted, there is no plan if it is shorter than OutageSeconds and DrainSeconds together.
 	RetentionSeconds float64 `json:"retentionSeconds,omitempty"`
 
 	// RecordBytes is the mean size of a record, or 0 if unknown. If the traffic has sizes, their mean replaces it.
@@ -162,7 +164,13 @@ type Demand struct {
 	ConsumerClient string `json:"consumerClient"`
 
 	// Assignor is the partition assignor of the group, and must be one of Kafka's. The default is that of ConsumerClient.
+	// The sticky assignors and uniform do not guarantee which partitions share a consumer, and neither does Kafka Streams. Their
+	// groups are judged over many assignments; see [Variation].
 	Assignor assignor.Assignor `json:"assignor"`
+
+	// Assignment is that of today's group, as a live group shows it. The load of that group then comes from this assignment, and
+	// not from the assignor. It is nil if that is unknown.
+	Assignment *Assignment `json:"-"`
 
 	// To is a partition count that you propose. If it is set, a feasible plan has exactly that count. It must not be below
 	// Partitions, because Kafka cannot remove partitions.
@@ -295,6 +303,8 @@ func (d *Demand) check() error {
 	case d.Assignor == assignor.ByLoad || !slices.Contains(assignor.All(), d.Assignor):
 		return finding.Invalid("Demand.Assignor", "use one of Kafka's, such as range",
 			"%q is not an assignor of Kafka", d.Assignor)
+	case d.Assignment != nil && (len(d.Assignment.Owners) == 0 || slices.Min(d.Assignment.Owners) < 0):
+		return finding.Invalid("Demand.Assignment", "give each partition a consumer, counted from 0", "%v is no assignment", d.Assignment.Owners)
 	case d.OutageSeconds > 0 && d.DrainSeconds == 0:
 		return finding.Invalid("Demand.DrainSeconds", "set the time to catch up", "an outage needs a drain time")
 	case d.MaxPartitions > 0 && d.Partitions > d.MaxPartitions && d.Partitions <= MaxPartitions:
@@ -407,7 +417,7 @@ func (d *Demand) checkChoice() error {
 }
 
 // UnlimitedRate is the highest valid rate, in records or bytes per second. As the [Demand.PartitionRate], it stands for
-// partitions without a write limit. The plan of a [Binding] that lifts the write limit is calculated with it.
+// partitions without a write limit.
 const UnlimitedRate = 1e15
 
 // checkRates is like check, for the rates in records. These can depend on the traffic.
@@ -450,8 +460,19 @@ func (d *Demand) window() int64 {
 	return int64(cmp.Or(d.WindowSeconds*1e9, float64(keyload.DefaultWindow)))
 }
 
-// growth returns the growth factor over the planning horizon.
-func (d *Demand) growth() float64 { return math.Pow(1+d.GrowthPerYear, d.HorizonYears) }
+// growth returns the growth factor over the planning horizon. Traffic that shrinks has its highest rate today.
+func (d *Demand) growth() float64 { return max(1, math.Pow(1+d.GrowthPerYear, d.HorizonYears)) }
+
+// slowDown divides all capacities by a factor, which gives the loads of so many times the traffic.
+func (d *Demand) slowDown(factor float64) {
+	d.ConsumerRate /= factor
+	d.setWriteRate(cmp.Or(d.PartitionRate, DefaultPartitionRate()).PerSecond / factor)
+}
+
+// setWriteRate changes the write throughput of a partition, and keeps its unit.
+func (d *Demand) setWriteRate(perSecond float64) {
+	d.PartitionRate = units.Rate{PerSecond: perSecond, Bytes: d.limitsBytes()}
+}
 
 // designRate returns the rate to plan for: the peak rate after HorizonYears of growth.
 func (d *Demand) designRate() float64 { return d.PeakRate * d.growth() }

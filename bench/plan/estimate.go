@@ -137,12 +137,15 @@ func (t *estimate) expectedRate(a allocation, o owners) float64 {
 	return slices.Max(keyload.HighestOf(t.partitionRates(a), o))
 }
 
+// fewKeySets is the number of key sets from which the search takes its bounds. With fewer, those would reject less.
+const fewKeySets = 64
+
 // rateAtLeast returns a lower bound for highestRate, without a pass over all records or all key sets.
 func (t *estimate) rateAtLeast(a allocation, o owners) float64 {
 	if t.dependsOnKeySet(a) && a.keySet == nil && a.overflow == nil && a.fitting == nil {
 		// The lower quartile of 64 key sets exceeds the median of all key sets only once in 80,000 cases.
-		const few, quarter = 64, 0.25
-		return quantile(quarter, t.study(a, few).Utilisations(o.group()))
+		const quarter = 0.25
+		return quantile(quarter, t.study(a, fewKeySets).Utilisations(o.group()))
 	}
 	rate := t.expectedRate(a, o)
 	if a.fitting != nil {

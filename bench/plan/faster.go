@@ -63,7 +63,8 @@ func (w whatIf) threadsOnTodaysCount(ctx context.Context, needed int, factor flo
 // neededSpeed returns Faster.Factor, or at most 1 if there is no such advice.
 func (w whatIf) neededSpeed(ctx context.Context, best *remedy) (float64, error) {
 	d := w.demand
-	forLimit := d.fullness(w.utilisation(w.today()), 0)
+	today := w.loadsOf(Today, w.today())
+	forLimit := max(d.fullness(today.utilisation, 0), today.unlucky)
 	if d.LatencyP99Seconds == 0 {
 		return forLimit, nil
 	}
@@ -103,8 +104,7 @@ func (w whatIf) neededSpeed(ctx context.Context, best *remedy) (float64, error) 
 // withSpeed returns a confirmer whose consumers are so many times faster.
 func (cf confirmer) withSpeed(factor float64) confirmer {
 	faster := with(cf, func(d *Demand) { d.ConsumerRate *= factor })
-	faster.runs = new(*cf.runs)
-	faster.runs.simulated = map[string]*simulation{}
+	faster.runs = cf.runs.fresh()
 	return faster
 }
 

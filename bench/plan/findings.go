@@ -72,7 +72,8 @@ func (w warner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 		if a.overflow != nil {
 			moves = w.rollout.rolloutCost(a.withPlainHashing(), nil).RecordsMoved > 0
 		}
-		if moves && !d.Unordered && !a.keyless && r.flood == nil { // The finding calls for a drain.
+		// The finding calls for a drain. But a new key has steps to follow in any case.
+		if moves && !a.keyless && (!d.Unordered && r.flood == nil || w.rollout.old != nil) {
 			add(finding.Finding{Code: finding.PlanMovesKeys, Value: *plan.RecordsMovedShare})
 		}
 	}

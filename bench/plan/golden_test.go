@@ -38,7 +38,7 @@ func outline(v reflect.Value, indent string) string {
 	switch v.Kind() {
 	case reflect.Pointer:
 		return outline(v.Elem(), indent)
-	case reflect.Slice:
+	case reflect.Slice, reflect.Array:
 		for _, element := range v.Seq2() {
 			parts = append(parts, outline(element, indent))
 		}

@@ -11,24 +11,6 @@ import (
 // This file turns the rates of partitions into the utilisations of consumers. A consumer has two limits: its threads
 // together must keep up with its partitions, and each key must fit into one thread, because its records stay in order.
 
-// owners returns the consumer of each partition under the group's assignor, when that group is formed. The sticky
-// assignors and uniform can later deviate, because they depend on the order of joins. The trials cover that, because
-// they give the partitions other loads.
-func (m model) owners(a allocation) owners {
-	if a.consumers == a.partitions {
-		return a.eachPartition()
-	}
-	size := [2]int{a.partitions, a.consumers}
-	if o := m.assignments[size]; o != nil {
-		return o
-	}
-	// Kafka's assignors balance the number of partitions, and not their load. So the real assignor runs here: an ideal
-	// assignment would promise a balance that no group gets.
-	o := m.demand.Assignor.Owners(a.partitions, a.consumers)
-	m.assignments[size] = o
-	return o
-}
-
 // utilisation returns the highest utilisation of any consumer, or of the one thread that a key can use.
 func (m model) utilisation(a allocation) float64 { return slices.Max(m.consumerLoads(a)) }
 
@@ -57,7 +39,7 @@ func (m model) utilisationOneDown(a allocation) *float64 {
 		return new(m.utilisation(a.oneDown()))
 	}
 	utilisation := m.utilisation(m.typical(a.oneDown()))
-	if m.dependsOnKeySet(a) { // A smaller group is never less busy, but its sampled median can be a little lower.
+	if m.dependsOnKeySet(a) || m.demand.leavesOpen(a) && m.demand.observed(a) == nil { // A smaller group is never less busy, but its sampled median can be a little lower.
 		utilisation = max(utilisation, m.utilisation(a))
 	}
 	return &utilisation
@@ -139,11 +121,12 @@ func (m model) capacity(threads int) float64 {
 // evenRate returns a lower bound for the rate of the busiest consumer.
 func (m model) evenRate(a allocation) float64 { return m.PeakRate() / float64(a.consumers) }
 
+// nearlyFull is the highest utilisation that counts as keeping up. Round inputs often give exactly 100%, at which a queue never
+// drains. A lower value would add a consumer for the few minutes of a deployment.
+const nearlyFull = 0.99
+
 // survives reports whether a group keeps up while one consumer is down.
 func (m model) survives(a allocation) bool {
-	// Round inputs often give exactly 100%, at which a queue never drains. A lower value would add a consumer for the
-	// few minutes of a deployment.
-	const nearlyFull = 0.99
 	utilisation := m.utilisationOneDown(a)
 	return utilisation != nil && *utilisation <= nearlyFull
 }
@@ -153,7 +136,9 @@ func (m model) limitRate(c *candidate) float64 {
 	d := m.demand
 	// With a fixed routing, every load is proportional to the rate. Headroom is stated up to the limit and not up to
 	// 100%, because the limit is where a check begins to fail.
-	growth := 1 / d.fullness(c.utilisation, c.written)
+	growth := 1 / max(d.fullness(c.utilisation, c.written), c.unlucky)
+	// The share of overloaded assignments rises in steps, so a rate that is rounded up could be beyond the next.
+	growth = min(growth, max(1, nearlyFull/c.unlucky))
 	if c.overflow != nil {
 		// The router diverts more as traffic grows, so the answer takes a search. It cannot do better than even load.
 		even := d.fullness(m.evenRate(c.allocation)/float64(c.threads)/d.ConsumerRate, 0)
@@ -162,6 +147,18 @@ func (m model) limitRate(c *candidate) float64 {
 		})
 	}
 	return growth * d.designRate()
+}
+
+// nearestLimit returns the limit that a candidate reaches at its limitRate.
+func (m model) nearestLimit(c *candidate) Limit {
+	consumer, written := m.demand.fullness(c.utilisation, 0), m.demand.fullness(0, c.written)
+	switch {
+	case c.unlucky > max(consumer, written):
+		return AssignmentLimit
+	case written > consumer:
+		return PartitionLimit
+	}
+	return ConsumerLimit
 }
 
 // highestWith returns about the highest number from low to high that has a property, which low is taken to have.

@@ -17,8 +17,7 @@ type model struct {
 	gaps   []finding.Finding // set if the times were dropped, because too many records have none
 	// layoutToday is where today's producers send the keys. It has no partitions for a new topic.
 	layoutToday allocation
-	// assignments caches the owners of the partitions, by the numbers of partitions and of consumers.
-	assignments map[[2]int]owners
+	assignments *assignmentCache
 }
 
 // newModel returns the model of some traffic that is not nil. It takes the record size from the traffic where possible, and the
@@ -90,7 +89,7 @@ func (m model) forSample(s keyload.Sample, d Demand) model {
 
 // withEstimate returns a model for the same topic and other traffic.
 func (m model) withEstimate(t *estimate, d Demand) model {
-	m.estimate, m.demand, m.assignments = t, &d, map[[2]int]owners{}
+	m.estimate, m.demand, m.assignments = t, &d, newAssignmentCache()
 	return m
 }
 

@@ -55,7 +55,8 @@ type layoutID struct {
 // A medianID identifies a routing together with a consumer group, which is all that a median over key sets depends on.
 type medianID struct {
 	layoutID
-	owners, threads int // the size of the group
+	owners  string
+	threads int
 }
 
 func (a allocation) layoutID() layoutID {
@@ -128,7 +129,7 @@ func (a allocation) forPartitions() allocation {
 
 // medians returns the balance of an allocation with a group, summarised over all key sets. It caches the result.
 func (t *estimate) medians(a allocation, g keyload.Group) keysets.Summary {
-	c, id := t.keySets(), medianID{a.layoutID(), slices.Max(g.Owners), g.Threads}
+	c, id := t.keySets(), medianID{a.layoutID(), owners(g.Owners).id(), g.Threads}
 	if _, known := c.medians[id]; !known {
 		c.medians[id] = keysets.Summarise(t.study(a, keysets.Most).Balances(g))
 	}

@@ -57,7 +57,7 @@ func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consume
 	}
 	limit := consumerRate * allowed * (1 + roundingSlack)
 	fewest := max(today, ceil(m.PeakRate()/limit))
-	busiest := m.busiestConsumer
+	busiest := func(a allocation) float64 { return max(m.busiestConsumer(a), allowed*m.unluckyConsumer(a)) }
 	if admitted != nil {
 		fewest = max(today, 1)
 		busiest = func(a allocation) float64 { return admitted.with(m.owners(a).group()).Utilisation }

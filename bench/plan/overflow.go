@@ -48,7 +48,7 @@ const decaysToSettle = 3
 // router keeps a hot partition near its budget, so the load is not proportional to the rate.
 func (m model) overflowFullness(a allocation, growth float64) float64 {
 	a = a.afterGrowth(growth)
-	return growth * m.demand.fullness(m.utilisation(a), m.writeUtilisation(a))
+	return growth * max(m.demand.fullness(m.utilisation(a), m.writeUtilisation(a)), m.utilisationOf(a, m.unluckyConsumer(a), 0))
 }
 
 // afterGrowth returns an allocation whose router diverts as if the traffic had grown by a factor. More traffic is the

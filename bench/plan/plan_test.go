@@ -320,7 +320,7 @@ func TestAssignorOfTheGroup(t *testing.T) {
 		{"java", "", 2.0 / 3},
 		{"java", assignor.RoundRobin, 0.5},
 		{"kafkajs", "", 0.5},
-		{"franz-go", "", 0.5},
+		{"franz-go", "", 2.0 / 3}, // Most of its groups give one member the first two partitions.
 		{"franz-go", assignor.Range, 2.0 / 3},
 	} {
 		client, err := partition.Lookup(c.client)

@@ -87,6 +87,9 @@ func (p *planner) advice(ctx context.Context, requested Demand, decided decision
 			a.Plans = append(a.Plans, proposal)
 		}
 	}
+	if larger := a.Find(Consumers); larger.Feasible {
+		larger.GivesWay = with(p.chooser, func(d *Demand) { d.Choice = Consumers }).recommend(remedies).choice != Consumers
+	}
 	left := unfitOptions{p.describer, decided.contained}
 	if a.HotKeyDecides = left.hotKeyDecides(best); a.HotKeyDecides {
 		a.Unfit = left.unfit(ctx, a, best)
@@ -119,6 +122,11 @@ func (p *planner) advice(ctx context.Context, requested Demand, decided decision
 	if a.Binding, err = (whatIf{p.describer}).binding(ctx, best); err != nil {
 		return nil, err
 	}
+	if ordinary && best.choice != PerTenant {
+		if a.OtherAssignor, err = (whatIf{p.describer}).otherAssignor(ctx, best); err != nil {
+			return nil, err
+		}
+	}
 	if ordinary && best.partitions > d.Partitions && best.choice != PerTenant {
 		if a.Count, err = (whatIf{p.describer}).explainCount(ctx, best.candidate); err != nil {
 			return nil, err
@@ -126,7 +134,7 @@ func (p *planner) advice(ctx context.Context, requested Demand, decided decision
 	}
 	// The findings come last, because a blocker withdraws much of what is set above.
 	risks := append(whatIf{p.describer}.sharedLimit(ctx, a, best, remedies), warner{p.describer}.risks(best, a.Plans[0])...)
-	a.AddFindings(slices.Concat(doubter{p.model}.inputFindings(a.Plans[0]), warner{p.describer}.keyMistakes(), risks, doubter{p.model}.doubts(requested.Choice))...)
+	a.AddFindings(slices.Concat(d.shortRetention(), doubter{p.model}.inputFindings(a.Plans[0]), warner{p.describer}.keyMistakes(), risks, doubter{p.model}.doubts(requested.Choice))...)
 	if best.obstacle != "" { // A refusal has no risks, but its ways out do.
 		a.AddFindings(p.HotKeysChange(p.demand.ConsumerRate)...)
 	}

@@ -108,7 +108,7 @@ func (p pricer) suffices(c *candidate) bool {
 
 // nearLimit reports whether a candidate is within the limit, or so little above it that it may stay there.
 func (p pricer) nearLimit(c *candidate) bool {
-	return max(c.utilisation, c.written) <= p.demand.Utilisation+weights.keptExcess+roundingSlack
+	return max(c.utilisation, c.written) <= p.demand.Utilisation+weights.keptExcess+roundingSlack && !c.isUnlucky()
 }
 
 // sufficientGroup enlarges a candidate of [Consumers] until it suffices, if any group does. Like resize, it keeps the cost.

@@ -21,6 +21,7 @@ type candidate struct {
 
 	utilisation float64 // of the busiest consumer, or of the thread of the largest key
 	written     float64 // utilisation of the busiest partition's write limit
+	unlucky     float64 // utilisation under an unlucky assignment; see model.unluckyConsumer
 	risk        float64 // share of the trials in which a consumer exceeds 100%; 1 with an overload
 	reordered   float64 // calculated share of the records
 	moved       float64 // see movedByList
@@ -35,6 +36,9 @@ type candidate struct {
 	foreseen       bool // see foreseenGroup
 }
 
+// isUnlucky reports whether too many of the assignments that a candidate can get are overloaded.
+func (c *candidate) isUnlucky() bool { return c.unlucky > 1+roundingSlack }
+
 // price sets the cost of a candidate from its figures.
 func (p pricer) price(c *candidate) {
 	c.terms = p.costs(c)
@@ -47,14 +51,15 @@ func (p pricer) grows(c *candidate) bool { return !p.isNew && c.partitions > p.d
 // addsThreads reports whether the consumers of a candidate have more threads than today's.
 func (p pricer) addsThreads(c *candidate) bool { return c.threadsEach() > p.demand.threadsToday() }
 
-// withinLimit reports whether the consumers and the partitions of a candidate are within Demand.Utilisation.
+// withinLimit reports whether the consumers and the partitions of a candidate are within Demand.Utilisation, and
+// do not depend on a lucky assignment.
 func (p pricer) withinLimit(c *candidate) bool {
-	return p.demand.fullness(c.utilisation, c.written) <= 1+roundingSlack
+	return p.demand.fullness(c.utilisation, c.written) <= 1+roundingSlack && !c.isUnlucky()
 }
 
 // fits reports whether a candidate is within the capacity of its consumers and its partitions, and can clear a backlog.
 func (p pricer) fits(c *candidate) bool {
-	if p.lowRisk && c.risk > weights.ordinaryRisk {
+	if p.lowRisk && c.risk > weights.ordinaryRisk || c.isUnlucky() {
 		return false
 	}
 	// This compares with the capacity, and not with Demand.Utilisation. To exceed that limit only adds to the cost.
@@ -71,6 +76,8 @@ type figures struct {
 	placed          func() allocation // see ranker.typical
 	consumerAtLeast func() float64    // lower bound for the rate of the busiest consumer
 	consumer        func() float64    // that rate itself, which for a trace takes a pass over all records
+	unluckyAtLeast  func() float64    // lower bound for unlucky
+	unlucky         func() float64    // that rate under an unlucky assignment
 	writtenAtLeast  func() float64    // lower bound for written
 	written         func() float64    // utilisation of the busiest partition's write limit
 	reordered       func() float64    // share of the records
@@ -88,14 +95,16 @@ func (p pricer) figures(choice Choice, a allocation) *figures {
 	f := &figures{
 		pricer:          p,
 		placed:          placed,
-		consumerAtLeast: sync.OnceValue(func() float64 { return p.rateAtLeast(a, p.owners(a)) }),
+		consumerAtLeast: sync.OnceValue(func() float64 { return p.consumerAtLeast(a) }),
 		consumer:        sync.OnceValue(func() float64 { return p.busiestConsumer(placed()) }),
+		unluckyAtLeast:  sync.OnceValue(func() float64 { return p.unluckyAtLeast(a) }),
+		unlucky:         sync.OnceValue(func() float64 { return p.unluckyConsumer(placed()) }),
 		writtenAtLeast:  sync.OnceValue(func() float64 { return p.writtenAtLeast(a) }),
 		written:         sync.OnceValue(func() float64 { return p.writeUtilisation(placed()) }),
 		reordered:       sync.OnceValue(func() float64 { return p.reorderedShare(a) }),
 		trialPeaks: sync.OnceValue(func() []float64 {
 			tried := p.inTrials(a)
-			return p.trials().peaks(tried, p.owners(tried), anyKey, weights.trials, p.capacity(mostThreads), p.capacity(1))
+			return p.trials().peaks(tried, p.ownersFound(roughly, tried), anyKey, weights.trials, p.capacity(mostThreads), p.capacity(1))
 		}),
 	}
 	if a.overflow == nil { // With overflow, any key may fill its partition, which complete accounts for.
@@ -132,6 +141,19 @@ func (f *figures) risk(a allocation) float64 {
 
 // complete sets all figures of a candidate to their true values.
 func (f *figures) complete(c *candidate) {
+	f.setLoads(c)
+	c.risk = f.risk(c.allocation)
+	// The trials ask whether other keys would bring an overload. Their luck is no help if these keys already do.
+	if max(c.utilisation, c.written) > 1+roundingSlack {
+		c.risk = 1
+	}
+	c.reordered = f.reordered()
+	c.moved = f.movedByList(c.allocation)
+	f.price(c)
+}
+
+// setLoads sets the figures that decide whether a candidate fits.
+func (f *figures) setLoads(c *candidate) {
 	placed := f.placed()
 	c.keySet, c.table, c.isolation, c.hashed = placed.keySet, placed.table, placed.isolation, placed.hashed
 	key := f.largestKey
@@ -140,16 +162,16 @@ func (f *figures) complete(c *candidate) {
 		key = f.busiestKey(c.allocation)
 	}
 	c.utilisation = f.utilisationOf(c.allocation, f.consumer(), key)
+	c.unlucky = f.utilisationOf(c.allocation, f.unlucky(), 0)
 	c.written = f.written()
-	c.risk = f.risk(c.allocation)
-	// The trials ask whether other keys would bring an overload. Their luck is no help if these keys already do.
-	if max(c.utilisation, c.written) > 1+roundingSlack {
-		c.risk = 1
-	}
-	c.reordered = f.reordered()
-	c.moved = f.movedByList(c.allocation)
 	c.slowdown = backlogs{f.model}.slowdown(c.allocation)
-	f.price(c)
+}
+
+// loadsOf is like judge, but leaves out the trials and the cost.
+func (p pricer) loadsOf(choice Choice, a allocation) *candidate {
+	c := &candidate{choice: choice, allocation: a}
+	p.figures(choice, a).setLoads(c)
+	return c
 }
 
 // judge returns an allocation as a candidate, whether or not it meets the constraints.

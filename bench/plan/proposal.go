@@ -79,6 +79,7 @@ func (de describer) proposal(r *remedy) *Proposal {
 	} else {
 		out.HottestRate = de.highestRate(a.forPartitions(), a.eachPartition())
 		out.Imbalance = metrics.OverMean(out.HottestRate, de.PeakRate(), a.partitions)
+		out.Variation = de.variation(a)
 		out.Delay = breakdown{de.model}.delay(atPeak)
 	}
 	out.Utilisation = out.Loads[0].Utilisation
@@ -120,8 +121,10 @@ func (de describer) decidedBy(r *remedy) Limit {
 	switch {
 	case r.wait != nil, r.ceiling < de.ceiling: // Only meetLatency lowers the ceiling of a single remedy.
 		return LatencyLimit
-	case d.fullness(0, r.written) > d.fullness(r.utilisation, 0):
+	case de.nearestLimit(r.candidate) == PartitionLimit:
 		return PartitionLimit
+	case de.nearestLimit(r.candidate) == AssignmentLimit && r.utilisation <= 1:
+		return AssignmentLimit
 	// A remedy may exceed Demand.Utilisation, but never what recovery allows, even where that is the higher limit.
 	case 1/d.recovery() < d.Utilisation, 1/d.recovery() < r.utilisation && r.utilisation <= 1, r.utilisation <= 1 && !de.catchesUp(r.candidate):
 		return RecoveryLimit

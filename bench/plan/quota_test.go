@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/partition/keytable"
 )
@@ -50,7 +51,7 @@ func countedUtilisation(t *testing.T, a *plan.Advice, file *deploy.Plan, keys *k
 	homes, err := file.PartitionsOf(keys)
 	assert.NilError(t, err)
 	best := a.Plans[0]
-	owners, loads := a.Demand.Assignor.Owners(best.Partitions, best.Consumers), make([]float64, best.Consumers)
+	owners, loads := assignor.Rule{Assignor: a.Demand.Assignor}.Owners(best.Partitions, best.Consumers), make([]float64, best.Consumers)
 	for key := range rates {
 		quota, _ := file.Quota(keys.Tenant(key))
 		rates[key] *= min(1, quota.Rate/sent[keys.Tenant(key)])

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
@@ -24,7 +23,7 @@ func (ro *rollout) beforeGrowth() model {
 	return *ro.now
 }
 
-// addRollout sets the group to start with, and the time to drain today's topic.
+// addRollout sets the schedule, and the time to drain today's topic.
 func (p *planner) addRollout(ctx context.Context, a *Advice, best *remedy) {
 	present := p.present()
 	draining := present.today()
@@ -32,12 +31,18 @@ func (p *planner) addRollout(ctx context.Context, a *Advice, best *remedy) {
 		present.describeStart(today, newRanker(present.rollout.beforeGrowth()).judge(Today, draining))
 	}
 	if best.obstacle == "" {
-		first := best.candidate
-		if p.demand.growth() > 1 && best.wait != nil { // Only the plan's own group was replayed.
-			p.describeStart(a.Plans[0], newRanker(p.rollout.beforeGrowth()).judge(best.choice, best.allocation))
-		} else if p.demand.growth() > 1 && best.flood == nil { // A smaller group would share the consumer of the flood.
-			first = p.startingGroup(ctx, best.candidate)
-			p.describeStart(a.Plans[0], first)
+		first, plan := best.candidate, a.Plans[0]
+		switch {
+		case best.flood != nil, best.choice == Quota: // A smaller group would share the consumer of the flood.
+		case best.wait == nil:
+			s := newScheduler(p.rollout.beforeGrowth(), p.demand, best.candidate, max(plan.CarriedRate, plan.Headroom.Rate))
+			first = s.startingGroup(ctx)
+			plan.Schedule = p.demand.dated(s.stages(ctx, first))
+		case p.demand.growth() > 1: // Only the plan's own group was replayed.
+			first = newRanker(p.rollout.beforeGrowth()).judge(best.choice, best.allocation)
+		}
+		if p.demand.growth() > 1 && best.flood == nil {
+			p.describeStart(plan, first)
 		}
 		if !first.shared { // A larger group can start before the pause, and then shortens it.
 			draining.consumers = min(first.consumers, draining.partitions)
@@ -55,6 +60,7 @@ func (p *planner) describeStart(plan *Proposal, first *candidate) {
 	plan.Headroom.TodayRate = now.limitRate(first)
 	plan.Headroom.TodayUtilisation = first.utilisation
 	plan.Headroom.TodayUtilisationOneDown = now.utilisationOneDown(first.allocation)
+	plan.Headroom.TodayVariation = now.variation(first.allocation)
 	plan.Headroom.TodayWriteUtilisation = first.written
 	plan.Headroom.TodayCarriedRate = plan.CarriedRate
 	if first.threadsEach() < plan.Threads {
@@ -68,62 +74,6 @@ func (p *planner) describeStart(plan *Proposal, first *candidate) {
 	if p.demand.Partitions > 0 {
 		p.rollout.addSwitch(plan, first.allocation)
 	}
-}
-
-// startingGroup returns the plan with the cheapest group for today's rate. Partitions are hard to add later, but
-// consumers and threads are not. The group is within the limit, or else no busier than the plan's own group will be.
-func (p *planner) startingGroup(ctx context.Context, plan *candidate) *candidate {
-	d, now := p.demand, newRanker(p.rollout.beforeGrowth())
-	now.chosen = true
-	now.ceiling = d.consumerLimit() / d.ConsumerRate
-	if d.LatencyP99Seconds > 0 { // Only the plan's threads and utilisation are known to meet the target.
-		now.ceiling = plan.utilisation
-	} else if plan.hasThreads() && d.Choice != Threads {
-		// For an existing topic, the cost has already preferred threads to more consumers.
-		plain := plan.resized(d.fewestConsumers())
-		if p.isNew || plan.foreseen {
-			plain = plan.resized(plan.partitions + 1)
-		}
-		plain.threads = d.threadsToday()
-		if c := now.groupUpTo(ctx, plan.choice, plain); c != nil {
-			return c
-		}
-	}
-	now.ceiling = max(now.ceiling, plan.utilisation)
-	return cmp.Or(now.groupUpTo(ctx, plan.choice, plan.allocation), now.judge(plan.choice, plan.allocation))
-}
-
-// groupUpTo returns the cheapest group that is no larger than that of an allocation, or nil. The topic and the routing
-// stay the same, so that only the group has to grow later.
-func (r ranker) groupUpTo(ctx context.Context, choice Choice, largest allocation) (best *candidate) {
-	d := r.demand
-	var groups []allocation
-	switch {
-	case largest.tenants != nil: // A tenant's partitions protect it only with their own consumers.
-	case largest.shared: // The size to vary is the number of members for each partition.
-		for a := largest; a.members() >= d.fewestConsumers(); a.threads-- {
-			groups = append(groups, a)
-		}
-	default:
-		for _, size := range within(r.groups(Partitions, largest.partitions), 1, largest.members()) {
-			groups = append(groups, largest.resized(size))
-		}
-	}
-	for _, a := range groups {
-		if ctx.Err() != nil || r.utilisation(r.typical(a)) > r.ceiling*(1+roundingSlack) {
-			continue
-		}
-		c := r.judge(choice, a)
-		// A group that runs today, or that the user has stated, has the margin that its team has chosen.
-		given := a.members() == d.fewestConsumers() && (r.isNew || a.threadsEach() == d.threadsToday() && !r.grows(c))
-		if r.catchesUp(c) && r.keepsStated(c) {
-			return c
-		}
-		if r.catchesUp(c) && (given || r.survives(c.allocation)) {
-			best = cheaper(best, c)
-		}
-	}
-	return best
 }
 
 // drain estimates how long today's topic takes to empty. Today's group has built the backlog. The group of the allocation

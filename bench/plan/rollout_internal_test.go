@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"math"
 	"testing"
 
@@ -25,16 +26,17 @@ func TestGroupToStartWith(t *testing.T) {
 	}{
 		{Demand{Partitions: 12, Consumers: 1}, keyHash(12), 3}, // Two could not lose a consumer.
 		{Demand{Partitions: 12, Consumers: 2}, keyHash(12), 2},
-		{Demand{Partitions: 12, Consumers: 5}, keyHash(12), 5},
+		{Demand{Partitions: 12, Consumers: 5, GrowthPerYear: 1.5}, keyHash(12), 5},
+		{Demand{Partitions: 12, Consumers: 5}, keyHash(12), 0},                       // Five would last to the horizon, where the plan has chosen twelve.
 		{Demand{Partitions: 12, Consumers: 1, LatencyP99Seconds: 2}, keyHash(12), 6}, // No busier than the plan's 25%.
-		{Demand{Partitions: 12, Consumers: 1, PerThread: true}, setup(12, 12, 2), 2},
+		{Demand{Partitions: 12, Consumers: 1, PerThread: true, GrowthPerYear: 1.5}, setup(12, 12, 2), 2},
 		{Demand{Partitions: 1}, shareGroup(1, 4), 3},
 		{Demand{}, setup(12, 13, 1), 3},
 		{Demand{Consumers: 1}, withGroup(12, 4), 3},
 		{Demand{Consumers: 2}, withGroup(12, 4), 2}, // A stated group within the target stays, even without a spare.
 		{Demand{Partitions: 12}, keyHash(12), 0},
 	} {
-		c.d.PeakRate, c.d.GrowthPerYear, c.d.HorizonYears = 150, 1, 1
+		c.d.PeakRate, c.d.GrowthPerYear, c.d.HorizonYears = 150, cmp.Or(c.d.GrowthPerYear, 1), 1
 		p, plan := evenLoad(t, c.d), &Proposal{Consumers: c.a.members(), Headroom: new(Headroom)}
 		a := &Advice{Plans: []*Proposal{plan}}
 		p.addRollout(t.Context(), a, remedyWith(p, Consumers, c.a))

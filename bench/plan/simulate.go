@@ -57,6 +57,13 @@ func newRuns(m model, b *background) *runs {
 	return r
 }
 
+// fresh returns a copy without the results, for consumers that behave differently.
+func (r *runs) fresh() *runs {
+	other := *r
+	other.simulated = map[string]*simulation{}
+	return &other
+}
+
 // meetsLatency reports whether an allocation meets the latency target with a margin for the noise of a simulation.
 func (s simulator) meetsLatency(ctx context.Context, a allocation) (bool, error) {
 	if s.demand.LatencyP99Seconds == 0 {
@@ -189,7 +196,7 @@ func (s simulator) run(ctx context.Context, e *bench.Experiment) (*bench.Result,
 // simulate starts the experiment of an allocation.
 func (s simulator) simulate(ctx context.Context, a allocation, seed uint64) *simulation {
 	// The latency search, the table and a review often ask for the same run.
-	id := a.id(seed)
+	id := a.id(seed) + s.knownOwners(a).id()
 	if s.simulated[id] == nil {
 		s.simulated[id] = s.background.start(ctx, Runner(), s.experimentFor(a, seed))
 	}
@@ -268,6 +275,9 @@ func (s simulator) experiment(a allocation, t *traffic.Traffic, seed uint64) *be
 		Group: bench.Group{
 			Consumers: a.consumers,
 			Assignor:  d.Assignor,
+			Library:   d.ConsumerClient,
+			GrownFrom: d.sizeToday(),
+			Owners:    s.knownOwners(a),
 			Service:   sim.Service{Rate: d.ConsumerRate, PerByte: d.By == placement.Bytes, Distribution: d.Distribution()},
 		},
 		PartitionsToday: d.Partitions,
@@ -280,6 +290,14 @@ func (s simulator) experiment(a allocation, t *traffic.Traffic, seed uint64) *be
 		e.Group.Threads = a.threads
 	}
 	return e
+}
+
+// knownOwners returns the assignment for which an allocation has its figures, or nil if that follows from the assignor.
+func (s simulator) knownOwners(a allocation) owners {
+	if s.demand.observed(a) == nil && !s.demand.leavesOpen(a) {
+		return nil
+	}
+	return s.owners(a)
 }
 
 // Runner returns the runner with which the planner simulates. Use it with [Advice.Experiment] to reproduce the figures of a

@@ -87,7 +87,7 @@ func TestOnlyWholeTracesAreReplayed(t *testing.T) {
 	grown := func(growth float64) *planner {
 		return plannerOf(t, Demand{GrowthPerYear: growth, HorizonYears: 1}, records)
 	}
-	assert.Check(t, grown(-0.49).Replayable() && !grown(-0.51).Replayable())
+	assert.Equal(t, grown(-0.9).PeakRate(), grown(0).PeakRate(), "traffic that shrinks must still fit today")
 	for rate, want := range map[float64]bool{4: false, 5: true, 17: true, 19: false} { // The trace has 9/s.
 		assert.Check(t, plannerOf(t, Demand{PeakRate: rate}, records).Replayable() == want, rate)
 	}
@@ -128,7 +128,7 @@ func TestSimulationHasTheDecidingWindow(t *testing.T) {
 	e := experimentOf(t, withRates(t, Demand{By: placement.Bytes, RecordBytes: 200, ConsumerRate: 1e4}, 1000), setup(4, 2, 3))
 	assert.DeepEqual(t, []any{e.Traffic.Rate, e.Traffic.Sizes}, []any{5.0, traffic.FixedSize(200)}, rounding)
 	assert.DeepEqual(t, e.Group,
-		bench.Group{Consumers: 2, Threads: 3, Assignor: assignor.Range, Service: sim.Service{Rate: 1e4, PerByte: true}}, rounding)
+		bench.Group{Consumers: 2, Threads: 3, Assignor: assignor.Range, Library: "java", Service: sim.Service{Rate: 1e4, PerByte: true}}, rounding)
 
 	sized := experimentOf(t, plannerOf(t, Demand{By: placement.Bytes, ConsumerRate: 1e4}, bucketed(t, 60)), keyHash(2)).Traffic
 	assert.Check(t, scalar.EqualWithinRel(sized.PeakRate, 30, 1e-6), sized.PeakRate)

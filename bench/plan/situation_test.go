@@ -172,9 +172,9 @@ func TestConditions(t *testing.T) {
 	}
 
 	load := applyUnder(t, a, plan.Conditions{PeakRate: 2000}, nil)
-	assert.Check(t, load.HorizonFits && load.EnoughConsumers == 16, "%+v", load)
+	assert.Check(t, load.LaterGroup != nil && load.LaterGroup.Consumers == 16 && load.EnoughConsumers == 16, "%+v", load)
 	load = applyUnder(t, a, plan.Conditions{PeakRate: 20_000}, nil)
-	assert.Check(t, !load.HorizonFits && load.EnoughConsumers == 0, "%+v", load)
+	assert.Check(t, load.LaterGroup == nil && load.EnoughConsumers == 0, "%+v", load)
 
 	stricter := *a
 	stricter.Demand.Utilisation = 0.5

@@ -28,6 +28,9 @@ type StatedGroup struct {
 	// UtilisationOneDown is like [Proposal.UtilisationOneDown].
 	UtilisationOneDown *float64 `json:"utilisationOneDown"`
 
+	// Variation is like that of a [Proposal].
+	Variation
+
 	// Planned is true if the first plan is feasible, and starts with this group.
 	Planned bool `json:"planned"`
 
@@ -69,10 +72,11 @@ func (w whatIf) statedGroup(ctx context.Context, first *Proposal, best *remedy) 
 	g.Planned = first.Feasible && !best.shared && start.Consumers == g.Consumers && start.Threads == g.Threads
 	if g.Planned {
 		g.Utilisation, g.UtilisationOneDown = start.Utilisation, start.UtilisationOneDown
+		g.Variation = start.Variation
 		return g
 	}
 	g.Utilisation, g.UtilisationOneDown = now.utilisation(now.typical(stated)), now.utilisationOneDown(stated)
-	if g.Utilisation > 1 {
+	if g.Variation = now.variation(now.typical(stated)); g.Utilisation > 1 || g.DependsOnLuck() {
 		g.FewestToKeepUp = now.fewestToKeepUp(ctx, withConsumers)
 	}
 	return g
@@ -88,10 +92,10 @@ func (m model) fewestToKeepUp(ctx context.Context, withConsumers func(int) alloc
 	// Real keys can suit a size that gives the busiest consumer no fewer partitions, so every size is tried.
 	for n := max(m.demand.Consumers+1, ceil(m.PeakRate()/capacity)); n <= largest.partitions && ctx.Err() == nil; n++ {
 		a := withConsumers(n)
-		if a.overflow == nil && m.rateAtLeast(a, m.owners(a)) > capacity {
+		if a.overflow == nil && m.consumerAtLeast(a) > capacity {
 			continue
 		}
-		if utilisation := m.utilisation(m.typical(a)); utilisation < 1 {
+		if utilisation := m.utilisation(m.typical(a)); utilisation < 1 && m.unluckyConsumer(m.typical(a)) <= capacity {
 			return &Size{Partitions: a.partitions, Consumers: n, Utilisation: utilisation, UtilisationOneDown: m.utilisationOneDown(a)}
 		}
 	}

@@ -48,14 +48,25 @@ func (f *Fit) fitting(choice Choice, d *Demand, partitions int) *fitting {
 	}
 	consumers := max(1, min(f.Consumers, partitions)) // A plan file can have any numbers.
 	capacity := f.LimitShare * d.ConsumerRate / d.consumerLimit()
-	return &fitting{Fit: *f, choice: choice, owners: d.Assignor.Owners(partitions, consumers), capacityShare: capacity}
+	return &fitting{Fit: *f, choice: choice, owners: d.rule().Owners(partitions, consumers), capacityShare: capacity}
 }
 
 // fittingFor returns the fitting of a simulation with the group of an allocation. A latency target can lower the limit.
 func (s space) fittingFor(choice Choice, a allocation) fitting {
 	limit := min(s.demand.consumerLimit(), s.ceiling*s.demand.ConsumerRate)
 	fit := Fit{LimitShare: limit / s.PeakRate(), Consumers: a.consumers, Threads: a.threads, AtLeast: s.fewestTreated}
-	return fitting{Fit: fit, choice: choice, owners: s.owners(a), capacityShare: s.demand.ConsumerRate / s.PeakRate()}
+	f := fitting{Fit: fit, choice: choice, capacityShare: s.demand.ConsumerRate / s.PeakRate()}
+	if !s.demand.leavesOpen(a) {
+		f.owners = s.owners(a)
+		return f
+	}
+	// Any partitions can come to share a consumer, so the table must keep each within its part of one.
+	each := a.partitionsPerConsumer()
+	part := min(1, float64(a.threads)/float64(each))
+	f.Consumers, f.owners, f.Threads = a.partitions, a.eachPartition(), max(1, a.threads/each)
+	f.LimitShare *= part
+	f.capacityShare *= part
+	return f
 }
 
 // fittings returns the result of fittingFor, and one more for each need of a plan that a simulation does not have.

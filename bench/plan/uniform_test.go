@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
@@ -62,7 +63,7 @@ func TestFunctionsThatAreNotUniform(t *testing.T) {
 						if p.Choice != plan.Today && p.Choice != plan.Partitions || p.Consumers == 0 {
 							continue
 						}
-						owners := a.Demand.Assignor.Owners(p.Partitions, p.Consumers)
+						owners := assignor.Rule{Assignor: a.Demand.Assignor}.Owners(p.Partitions, p.Consumers)
 						random := rand.New(rand.NewPCG(1, 2))
 						utilisation := func(renamed int) float64 {
 							loads := make([]float64, p.Consumers)

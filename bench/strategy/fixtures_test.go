@@ -47,7 +47,7 @@ func streamWith(t *testing.T, n int, rates ...float64) StreamInfo {
 	info := StreamInfo{
 		Topic: partition.Topic{Partitions: n}.WithDefaults(), Keys: new(keytable.Table), Seed: 7,
 		Rates: &traffic.Rates{Base: rates, Duration: 100e9}, Throughput: units.Rate{PerSecond: 100},
-		Owners: func(n int) []int { return assignor.Range.Owners(n, n) },
+		Owners: func(n int) []int { return assignor.Rule{Assignor: assignor.Range}.Owners(n, n) },
 	}
 	info.Unkeyed = routers.DefaultUnkeyed(info.Topic.Client)
 	peaks := &traffic.Peaks{Total: floats.Sum(rates), Hashed: func(n int) [][]float64 {

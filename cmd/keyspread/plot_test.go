@@ -307,7 +307,10 @@ func TestGrowthEqualsPlan(t *testing.T) {
 	assert.Check(t, is.Contains(growth.Lines[0].Name, units.Plural(best.Partitions, "partition")))
 	assert.Check(t, is.Equal(percent(growth.Lines[0].Points[len(growth.Lines[0].Points)-1].Y), percent(best.Utilisation)))
 	group := growth.Lines[len(growth.Lines)-1]
-	assert.Check(t, is.Contains(group.Name, units.Plural(best.ConsumersToday, "consumer")))
+	assert.Check(t, is.Contains(group.Name, "schedule"))
+	assert.Check(t, slices.ContainsFunc(growth.Marks, func(m document.Mark) bool {
+		return m.X == 0 && m.Name == units.Plural(best.ConsumersToday, "consumer")
+	}), growth.Marks)
 	assert.Check(t, is.Equal(percent(group.Points[0].Y), percent(best.Headroom.TodayUtilisation)))
 	months := 12 * math.Log(best.Headroom.TodayRate/1000) / math.Log(1.5)
 	assert.Check(t, is.Contains(growth.Title, units.Plural(int(math.Round(months)), "month")))

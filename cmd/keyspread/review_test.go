@@ -280,7 +280,8 @@ func TestReviewDecides(t *testing.T) {
 			short := plancmd.ShortReview(page)
 			text.Reset()
 			assert.NilError(t, document.Encode(&text, document.Markdown, short))
-			assert.Check(t, len(short.AllCharts()) <= 3 && strings.Count(text.String(), "\n| ---") <= 2, &text)
+			schedules := strings.Count(c.args, "--growth")
+			assert.Check(t, len(short.AllCharts()) <= 3 && strings.Count(text.String(), "\n| ---") <= 2+schedules, &text)
 		})
 	}
 }
@@ -624,7 +625,7 @@ func TestReviewFindsOverloads(t *testing.T) {
 		"too few consumers allowed": { // Plain hashing needs 36.
 			command: "plan example:airports -p 12 --rate 20000/s --consumer-rate 2500/s --max-consumers 8 " +
 				"--format markdown || test $? = 3",
-			want: "(?s)No plan handles .* with at most 8 consumers.*13 consumers, with pinning",
+			want: "(?s)No plan handles .* with at most 8 consumers.*12 consumers, with pinning.*--max-consumers 12",
 		},
 		"a tenant without simulated records": {
 			"key,count,tenant\na,9000000,big\nb,8000000,big\nc,1,small\n",

@@ -24,7 +24,7 @@ func TestStepsForAddingPartitionsAgree(t *testing.T) {
 	const change = " example:flights -p 12 --to 24 --format json"
 	const rates = " --rate 1000/s --consumer-rate 1000/s"
 	plan := procedureOf(t, quickShell(t, "", "keyspread plan"+change+rates))
-	plan.Steps = slices.DeleteFunc(plan.Steps, func(s document.Step) bool { return s.Action == "run-consumers" })
+	plan.Steps = slices.DeleteFunc(plan.Steps, func(s document.Step) bool { return s.Action == "run-consumers" || s.Action == "scale-consumers" })
 	assert.Check(t, len(plan.Steps) == 9 && strings.Contains(plan.Steps[3].Text, " 6 s "), plan.Steps)
 	assert.DeepEqual(t, plan, procedureOf(t, quickShell(t, "", "keyspread churn"+change+rates)))
 
@@ -50,7 +50,7 @@ func TestStepsSaveThePlan(t *testing.T) {
 	saved := quickShell(t, dir, steps[1].Command+" >/dev/null; cat plan.json")
 	assert.Check(t, strings.Contains(saved, `"key": "ORD"`))
 	assert.DeepEqual(t, procedureOf(t, saved).Steps, slices.Concat(steps[:1], steps[2:]))
-	assert.Equal(t, steps[len(steps)-2].Command,
+	assert.Equal(t, steps[len(steps)-3].Command,
 		"keyspread check plan.json kafka://localhost:9092/airports --since 2m --command-config 'my client.properties'")
 }
 

@@ -207,8 +207,3 @@ func unowned(topics []Topic, members []*member) (free []topicPartition) {
 	}
 	return free
 }
-
-// Owners returns [Rule.Owners] for the Java client.
-func (a Assignor) Owners(partitions, members int) []int {
-	return Rule{Assignor: a}.Owners(partitions, members)
-}

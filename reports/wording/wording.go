@@ -66,6 +66,7 @@ var formats = template.FuncMap{
 	"library":  Library,
 	"inWords":  InWords,
 	"timespan": units.FormatSeconds,
+	"flagtime": func(seconds float64) string { return units.Duration(seconds * 1e9).String() },
 }
 
 // clientCaveats returns the caveats of a preset as one text.

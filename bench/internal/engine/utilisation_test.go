@@ -52,7 +52,7 @@ func TestMeterAgreesWithTheModel(t *testing.T) {
 		c := kafkaConfig(partitions, size.consumers)
 		c.Window, c.Duration = int64(window), 30_000*milli
 		c.Kafka.Concurrency, c.Kafka.Buffer = size.threads, 100
-		owners := assignor.RoundRobin.Owners(partitions, size.consumers)
+		owners := assignor.Rule{Assignor: assignor.RoundRobin}.Owners(partitions, size.consumers)
 		g := keyload.Group{Owners: owners, Threads: size.threads, Rate: 1e9 / c.Service.Mean()}
 		routing := model.Hashing(partitions)
 		want := model.Utilisation(keyload.Setup{Routing: routing, Group: g})

@@ -46,7 +46,7 @@ func (a Assignments) Busiest(byWindow [][]float64) Outcomes {
 		for slot, owner := range owners {
 			floats.Add(byConsumer[owner*windows:][:windows], bySlot[slot*windows:][:windows])
 		}
-		outcomes[i] = Outcome{floats.Max(byConsumer), owners}
+		outcomes[i] = Outcome{Load: floats.Max(byConsumer), Owners: owners}
 	}
 	return Sorted(outcomes)
 }
@@ -62,7 +62,8 @@ func (t *Traffic) Outcomes(s Setup, a Assignments) Outcomes {
 			ofKey = max(ofKey, s.In(w).largestKey)
 		}
 	}
-	rates := t.Recounted(s.Routing, a.Busiest(t.SlotWindows(s.Routing)))
+	// So many rows take about a tenth of a second. With fewer passes, the luck of one assignment would shift all the others.
+	rates := t.Recounted(s.Routing, a.Busiest(t.SlotWindows(s.Routing)), Effort{Rows: 3_000_000, Passes: 5})
 	return rates.Per(s.capacity()).AtLeast(ofKey / s.Rate)
 }
 
@@ -70,6 +71,7 @@ func (t *Traffic) Outcomes(s Setup, a Assignments) Outcomes {
 type Outcome struct {
 	Load   float64
 	Owners []int
+	Counted bool // [Traffic.Recounted] has searched all windows for this load
 }
 
 // Outcomes are sorted by their load, from the lowest. There is at least one.
@@ -118,8 +120,14 @@ func (o Outcomes) ShareAbove(limit float64) float64 {
 	return float64(len(o)-first) / float64(len(o))
 }
 
-// Typical returns an assignment that has the median load.
-func (o Outcomes) Typical() []int { return o.Nearest(o.Range().Median) }
+// Typical returns an assignment that has the median load. It prefers one whose load was counted, because that load is certain.
+func (o Outcomes) Typical() []int {
+	median := o.Range().Median
+	if counted := slices.DeleteFunc(slices.Clone(o), func(x Outcome) bool { return !x.Counted }); len(counted) > 0 {
+		o = counted
+	}
+	return o.Nearest(median)
+}
 
 // Nearest returns the first assignment whose load is nearest to the given one.
 func (o Outcomes) Nearest(load float64) []int {

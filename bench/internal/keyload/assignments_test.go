@@ -31,7 +31,7 @@ func TestOnlyAnOpenAssignmentHasSamples(t *testing.T) {
 func TestEachAssignmentIsJudgedInItsOwnWorstWindow(t *testing.T) {
 	halves, alternating, ends := []int{0, 0, 1, 1}, []int{0, 1, 0, 1}, []int{0, 1, 1, 0}
 	o := Assignments{halves, alternating, ends}.Busiest([][]float64{{6, 6, 1, 1}, {5, 0, 5, 0}, {1, 1, 1, 1}}).Per(10)
-	assert.DeepEqual(t, o, Outcomes{{0.7, ends}, {1, alternating}, {1.2, halves}})
+	assert.DeepEqual(t, o, Outcomes{{Load: 0.7, Owners: ends}, {Load: 1, Owners: alternating}, {Load: 1.2, Owners: halves}})
 	assert.Equal(t, o.Range(), Range{Median: 1, Low: 0.7, High: 1.2})
 	assert.DeepEqual(t, o.Typical(), alternating)
 	assert.DeepEqual(t, o.Nearest(0.8), ends)

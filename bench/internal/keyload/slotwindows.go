@@ -37,18 +37,17 @@ func (t *Traffic) SlotWindows(r *Routing) (byWindow [][]float64) {
 	return byWindow
 }
 
+// An Effort allows as many passes over a trace as read so many rows in all, but at least so many passes.
+type Effort struct{ Rows, Passes int }
+
 // Recounted corrects rates that come from the [Traffic.SlotWindows] of a routing. It changes only those of a whole trace, in
 // which every window has a fluctuation of its own, so that the rates can be several percent too low. It searches all windows
-// for as many assignments as the size of the trace allows, and raises the other rates by the mean of what that has added.
-func (t *Traffic) Recounted(r *Routing, rates Outcomes) Outcomes {
+// for as many assignments as the effort allows, and raises the other rates by the mean of what that has added.
+func (t *Traffic) Recounted(r *Routing, rates Outcomes, e Effort) Outcomes {
 	if !t.Whole || r.SlotsOf == nil || !t.hasOtherWindows() {
 		return rates
 	}
-	const (
-		rowsInAll = 3_000_000 // So many take about a tenth of a second.
-		fewest    = 5         // With fewer, the luck of one assignment would shift all the others.
-	)
-	passes := min(len(rates), max(fewest, rowsInAll/len(t.Rows)))
+	passes := min(len(rates), max(e.Passes, e.Rows/len(t.Rows)))
 	exact := map[int]float64{}
 	var before, after float64
 	for pass := range passes {
@@ -59,7 +58,7 @@ func (t *Traffic) Recounted(r *Routing, rates Outcomes) Outcomes {
 	}
 	rates = rates.changed(func(rate float64) float64 { return rate * ratio(after, before) })
 	for i, rate := range exact {
-		rates[i].Load = rate
+		rates[i].Load, rates[i].Counted = rate, true
 	}
 	return Sorted(rates)
 }

@@ -303,6 +303,7 @@ func (c *Contract) readPlan(text []byte) error {
 			Choice, Keeps                                    plan.Choice
 			Consumers, ConsumersToday, Threads, ThreadsToday int
 			Headroom                                         *plan.Headroom
+			Schedule                                         []plan.Stage
 			UtilisationLimit                                 float64
 			Feasible                                         bool
 			Wait                                             *plan.Wait
@@ -348,7 +349,7 @@ func (c *Contract) readPlan(text []byte) error {
 	saved := file.Plans[0]
 	best := &plan.Proposal{
 		Choice: todaysChoice(saved.Choice, plan.Partitions), Keeps: saved.Keeps,
-		UtilisationLimit: saved.UtilisationLimit, Headroom: saved.Headroom,
+		UtilisationLimit: saved.UtilisationLimit, Headroom: saved.Headroom, Schedule: saved.Schedule,
 		Feasible: saved.Feasible, Wait: saved.Wait,
 		Fit: saved.Fit, Containment: saved.Containment, Quotas: saved.Quotas, UnthrottledRate: saved.UnthrottledRate,
 		Consumers: saved.Consumers, ConsumersToday: saved.ConsumersToday, Threads: saved.Threads, ThreadsToday: saved.ThreadsToday,

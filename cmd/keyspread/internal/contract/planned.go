@@ -108,7 +108,7 @@ func (k *checker) utilisation() *RuleResult {
 			units.FormatSeconds(load.Wait.P99Seconds), units.FormatSeconds(a.Demand.LatencyP99Seconds),
 			units.FormatUtilisation(load.Utilisation, limit))
 	case isUnlucky && !load.Fits:
-		r.Message += fmt.Sprintf(" That is for a typical assignment. In %s of the groups that can form, a consumer is overloaded, "+
+		r.Message += fmt.Sprintf(" That is for a typical assignment. In %s of the possible assignments, a consumer is overloaded, "+
 			"and at most %s may be.", units.FormatPercent(unlucky.Value), units.FormatPercent(metrics.OverloadedShareLimit))
 	case best.LetsBurstsWait() && !load.Fits && !r.Passed:
 		r.Message += " The plan lets bursts wait, but this input does not show that the backlog drains."

@@ -189,12 +189,12 @@ func (s *Situation) describeJudgedPart(load *plan.Load) string {
 
 // describeLargerGroups names the groups that would pass, each after a space.
 func (s *Situation) describeLargerGroups(load *plan.Load) (text string) {
-	best := s.Advice.Plans[0]
-	switch later := units.Plural(best.Consumers, "consumer"); {
-	case load.HorizonFits && best.Threads > 1:
-		text = fmt.Sprintf(" The plan's later group of %s, with %d threads each, would pass.", later, best.Threads)
-	case load.HorizonFits:
-		text = fmt.Sprintf(" The plan's later group of %s would pass.", later)
+	switch later := load.LaterGroup; {
+	case later == nil:
+	case later.Threads > 1:
+		text = fmt.Sprintf(" The plan's later group of %s, with %d threads each, would pass.", units.Plural(later.Consumers, "consumer"), later.Threads)
+	default:
+		text = fmt.Sprintf(" The plan's later group of %s would pass.", units.Plural(later.Consumers, "consumer"))
 	}
 	switch enough := units.Plural(load.EnoughConsumers, "consumer"); {
 	case load.EnoughConsumers == 0:

@@ -60,19 +60,36 @@ func (o *Request) chooseKey(ctx context.Context) (*Answer, error) {
 	if best.Works && o.FullPlan {
 		return o.adviseChosen(ctx, survey, result, best)
 	}
+	// The plan of a candidate starts from its own key, so its warnings would leave out the change to that key.
+	if changed := *o; best.Works && result.replacesKey(best) && !result.Demand.KeysMustStay() {
+		changed.oldKey = result.switchTo(best)
+		advice, err := changed.adviseFor(ctx, survey, survey.Keys[slices.Index(result.Candidates, best)])
+		if err != nil {
+			return nil, err
+		}
+		best.Findings = advice.Findings
+	}
 	return &Answer{Keys: result}, nil
+}
+
+// replacesKey reports whether a candidate is not the key of an existing topic.
+func (k *KeyChoice) replacesKey(c *KeyCandidate) bool { return !c.Today && k.Demand.Partitions > 0 }
+
+// switchTo returns today's key, with what the change to that of a candidate moves.
+func (k *KeyChoice) switchTo(c *KeyCandidate) *plan.OldKey {
+	old, r := k.oldKey, k.row(c)
+	old.KeysMovedShare, old.RecordsMovedShare = *cmp.Or(r.KeysMovedShare, new(0.0)), *cmp.Or(r.RecordsMovedShare, new(0.0))
+	return &old
 }
 
 // adviseChosen returns the full plan for the best of several keys.
 func (o *Request) adviseChosen(ctx context.Context, survey *study.Survey, k *KeyChoice, best *KeyCandidate) (*Answer, error) {
 	o.choice = k
-	if r := k.row(best); !best.Today && k.Demand.Partitions > 0 {
+	if k.replacesKey(best) {
 		if k.Demand.KeysMustStay() {
 			return nil, exit.Usagef("the keys of this topic must not move, so the key %s needs a new topic; use -p 0", best.Key)
 		}
-		o.oldKey = &k.oldKey
-		k.oldKey.KeysMovedShare = *cmp.Or(r.KeysMovedShare, new(0.0))
-		k.oldKey.RecordsMovedShare = *cmp.Or(r.RecordsMovedShare, new(0.0))
+		o.oldKey = k.switchTo(best)
 	}
 	key := survey.Keys[slices.Index(k.Candidates, best)]
 	o.Reader = survey.Reader(key)
@@ -107,11 +124,11 @@ func (o *Request) addOrderOfKey(f *File) {
 	}
 }
 
-// evaluate adds the plan for one key to the result. It has a copy of the request, because reading changes that.
-func (o Request) evaluate(ctx context.Context, survey *study.Survey, key *study.Key, result *KeyChoice) error {
+// adviseFor reads the input with one key, and plans for it.
+func (o *Request) adviseFor(ctx context.Context, survey *study.Survey, key *study.Key) (*plan.Advice, error) {
 	o.Reader = survey.Reader(key)
 	if err := o.read(ctx); err != nil {
-		return err
+		return nil, err
 	}
 	spinner := o.Reader.Console.Progress("planning for "+key.String(), 0)
 	defer spinner.Close()
@@ -120,11 +137,19 @@ func (o Request) evaluate(ctx context.Context, survey *study.Survey, key *study.
 		err = o.checkMeasures(ctx, advice)
 	}
 	if err != nil {
-		return o.Explain(err)
+		return nil, o.Explain(err)
 	}
 	advice.AddFindings(slices.Concat(o.Findings, key.Findings)...)
 	(&File{Advice: advice}).markGenerated(o.traffic)
+	return advice, nil
+}
 
+// evaluate adds the plan for one key to the result. It has a copy of the request, because reading changes that.
+func (o Request) evaluate(ctx context.Context, survey *study.Survey, key *study.Key, result *KeyChoice) error {
+	advice, err := o.adviseFor(ctx, survey, key)
+	if err != nil {
+		return err
+	}
 	result.Source = o.origin()
 	result.Assumptions = finding.MergeAssumptions(result.Assumptions, o.assumptions(advice))
 	result.Demand, result.Need = advice.Demand, advice.Need

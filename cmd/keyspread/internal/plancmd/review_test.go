@@ -66,14 +66,12 @@ func TestPartitionsChartHasTheFiguresOfThePlans(t *testing.T) {
 	assert.Check(t, compared >= len(cases), compared)
 }
 
-// The lines reach the target at the rates that the fact Headroom states.
 func TestGrowthChartAgreesWithTheHeadroom(t *testing.T) {
 	for _, name := range []string{"later", "new-growing"} {
 		v := pageOf(t, name).view()
 		lines := charts{v}.named(reports.Growth)[0].Lines
-		for _, line := range []document.Line{lines[0], lines[len(lines)-1]} {
-			reached := v.roughRate(v.Demand.PeakRate * v.limit() / line.Points[0].Y)
-			assert.Check(t, is.Contains(capacity{v}.headroom(), "at "+reached), "%s in the case %s", line.Name, name)
-		}
+		reaches := func(line document.Line) string { return v.roughRate(v.Demand.PeakRate * v.limit() / line.Points[0].Y) }
+		assert.Check(t, is.Contains(capacity{v}.headroom(), "at "+reaches(lines[0])), name)
+		assert.Check(t, is.Equal(reaches(lines[len(lines)-1]), v.roughRate(v.best.Schedule[0].LastRate)), name)
 	}
 }

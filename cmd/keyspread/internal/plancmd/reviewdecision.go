@@ -27,7 +27,7 @@ func (v decision) decide() (*document.Decision, []document.Fact) {
 		change := rollout(v).to(v.best)
 		a, p := answer(v), change.To
 		d.Action = words.Paragraph(a.repair(), stated(v).verdict(), a.hashing(p), v.recommendation(p))
-		if text := words.Paragraph(append([]string{routingOf(p), spare(p), growsLater(p)}, a.conditions()...)...); text != "" {
+		if text := words.Paragraph(append([]string{routingOf(p), spare(p), schedule(v).firstLasts(p)}, a.conditions()...)...); text != "" {
 			how = []document.Fact{{Label: "Details", Text: text}}
 		}
 		if v.grows(p) {
@@ -109,6 +109,8 @@ func (v decision) status() (document.Tone, string) {
 		return overload(p.Utilisation), words.Paragraph(backlog, load, v.whyBusy(p))
 	case v.toneOf(p) == document.AtRisk:
 		return atRisk(fmt.Sprintf("That is above %s.", v.target()), v.whyBusy(p))
+	case p.DependsOnLuck():
+		return atRisk(openAssignment, variation(v).overloads(p.Variation))
 	case recoversTooSlowly(v.Find(p.Choice)):
 		return atRisk("But the consumers would not clear a backlog in time.")
 	case backlog != "":

@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
@@ -241,28 +242,34 @@ func TestDecisionVariants(t *testing.T) {
 		{"grow", "Streams", func(v planView) { v.Demand.ConsumerClient = clientlib.KafkaStreams.Name }},
 		{"grow", "a large key", func(v planView) { v.Faster.KeyUtilisation = 0.81 }},
 		{"grow", "the thread limit binds", func(v planView) {
-			v.Binding = &plan.Binding{Limit: plan.MaxThreadsLimit, Plan: &plan.Proposal{Consumers: 2, Threads: 50}}
+			v.Binding = &plan.Binding{Limit: plan.MaxThreadsLimit, Plan: &plan.Proposal{Consumers: 2, Threads: 50}, Demand: plan.Demand{MaxThreads: 50}}
 		}},
 	})
 }
 
 func TestRefusalVariants(t *testing.T) {
 	checkVariants(t, "refusal", []variant{
-		{"limited", "thread limit", func(v planView) { v.Binding.Limit = plan.MaxThreadsLimit }},
-		{"limited", "partition limit", func(v planView) { v.Binding.Limit = plan.MaxPartitionsLimit }},
+		{"limited", "thread limit", func(v planView) {
+			v.Binding.Limit = plan.MaxThreadsLimit
+			v.Binding.Demand.MaxThreads = v.Binding.Plan.Threads
+		}},
+		{"limited", "partition limit", func(v planView) {
+			v.Binding.Limit = plan.MaxPartitionsLimit
+			v.Binding.Demand.MaxPartitions = v.Binding.Plan.Partitions
+		}},
 		{"limited", "proposed count", func(v planView) {
 			v.Binding.Limit = plan.CountLimit
-			v.Demand.To = 3
+			v.Demand.To, v.Binding.Demand.To = 3, v.Binding.Plan.Partitions
 		}},
 		{"limited", "write limit", func(v planView) {
 			v.Binding.Limit = plan.PartitionLimit
-			v.Binding.Plan = clone(v.Binding.Plan)
-			v.Binding.Plan.WriteUtilisation = new(12e6 / plan.UnlimitedRate)
+			v.Binding.Demand.PartitionRate = units.Rate{PerSecond: 15e6, Bytes: true}
 		}},
 		{"limited", "recovery", func(v planView) {
 			v.Binding.Limit = plan.RecoveryLimit
 			v.Demand.OutageSeconds = 1800
 			v.Demand.DrainSeconds = 600
+			v.Binding.Demand.OutageSeconds, v.Binding.Demand.DrainSeconds = 1800, 83*60
 		}},
 		{"limited", "several limits", func(v planView) {
 			v.Binding = nil
@@ -310,7 +317,7 @@ func TestRefusalVariants(t *testing.T) {
 		{"hot-key", "too large for a partition", func(v planView) { v.Oversized.Limit = plan.PartitionLimit }},
 		{"hot-key", "write limit that binds", func(v planView) {
 			v.Binding = &plan.Binding{Limit: plan.PartitionLimit, Plan: v.Find(plan.Salted)}
-			v.Binding.Plan.WriteUtilisation = new(12e6 / plan.UnlimitedRate)
+			v.Binding.Demand.PartitionRate = units.Rate{PerSecond: 15e6, Bytes: true}
 		}},
 		{"compacted", "a live Streams group", func(v planView) {
 			v.Demand.Compacted = false

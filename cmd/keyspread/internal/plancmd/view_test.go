@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
@@ -234,7 +235,7 @@ func TestChangeForTheSteps(t *testing.T) {
 	assert.Check(t, is.Contains(c.Instead, "times as fast"))
 	v = pageOf(t, "later").view()
 	c = rollout{v}.to(v.best)
-	assert.Check(t, c.Later == rollout{v}.laterGroup(v.best) && c.To.Consumers == v.best.ConsumersToday)
+	assert.Check(t, c.Later != "" && c.Later == schedule{v}.step(v.best) && c.To.Consumers == v.best.ConsumersToday)
 	v = pageOf(t, "overflow").view()
 	assert.Check(t, is.Regexp("producers. Above 600 records/s, [^/]*$", rollout{v}.to(v.best).OverflowLimits))
 	threaded := &plan.Proposal{Choice: plan.Overflow, Partitions: 6, Consumers: 7, Threads: 4}
@@ -253,7 +254,7 @@ func TestRounding(t *testing.T) {
 	for x, want := range map[float64][2]float64{
 		0.29: {0.29, 0.29}, 0.56: {0.56, 0.56}, 1.51: {1.5, 1.6}, 0.0299: {0.029, 0.03}, 1234: {1200, 1300},
 	} {
-		assert.Check(t, is.Equal([2]float64{roundDown(x), roundUp(x)}, want))
+		assert.Check(t, is.Equal([2]float64{roundDown(x), units.RoundUp(x, 2)}, want))
 	}
 	assert.Equal(t, shareAtMost(0.000129), "0.012%")
 }

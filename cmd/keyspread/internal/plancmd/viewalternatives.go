@@ -1,7 +1,6 @@
 package plancmd
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/partition/assignor"
 )
 
 // alternatives are the ways that the planner does not rank, because only the team knows whether they are open to it: to let
@@ -36,6 +36,26 @@ func (a alternatives) text() string {
 	return a.otherGroup()
 }
 
+// otherAssignor names the smaller group that a guaranteed assignment allows.
+func (a alternatives) otherAssignor() string {
+	other := a.OtherAssignor
+	if other == nil {
+		return ""
+	}
+	var pauses string
+	if a.Demand.Assignor == assignor.CooperativeSticky {
+		pauses = "But all consumers then pause in each rebalance."
+	}
+	p := &plan.Proposal{Partitions: other.Partitions, Consumers: other.Consumers, Threads: a.best.Threads}
+	size := groupOf(p)
+	if p.Partitions != a.best.Partitions {
+		size = sizeOf(p)
+	}
+	return words.Paragraph(fmt.Sprintf("The %s assignor always puts the same partitions together. With it, the plan needs only %s, of which "+
+		"the busiest runs at %s %s.", other.Assignor, size, a.utilisation(other.Utilisation), a.when()),
+		pauses, a.hint("For that plan, add --assignor %s.", other.Assignor))
+}
+
 // insteadOfGrowth says how to avoid added partitions, or a move to a new topic.
 func (a alternatives) insteadOfGrowth() string {
 	switch b := a.Binding; {
@@ -47,7 +67,7 @@ func (a alternatives) insteadOfGrowth() string {
 		return words.Paragraph(fmt.Sprintf("Keep today's partitions, and run %s.", groupOf(b.Plan)), routingOf(b.Plan),
 			a.hint("For that plan, add %s.", a.liftingFlag()))
 	}
-	return words.Paragraph(fmt.Sprintf("Keep today's partitions, if the brokers sustain %s of writes per partition.", a.neededPartitionRate().InWords()),
+	return words.Paragraph(fmt.Sprintf("Keep today's partitions, if the brokers sustain %s of writes per partition.", a.Binding.Demand.PartitionRate.InWords()),
 		a.hint("For that plan, add %s.", a.liftingFlag()))
 }
 
@@ -85,8 +105,8 @@ func (a alternatives) speedUp() string {
 	size := sizeOf(&plan.Proposal{Partitions: a.Today.Partitions, Consumers: a.Today.Consumers, Threads: a.Today.Threads})
 	threaded := fmt.Sprintf("Keep today's partitions, and run %s.", groupOf(&plan.Proposal{Consumers: f.Consumers, Threads: f.Threads}))
 	switch {
-	case f.Threads > d.MaxThreads:
-		return words.Paragraph(threaded, a.hint("For that plan, add --max-threads %d.", f.Threads))
+	case f.Threads > d.MaxThreads && d.To == 0 && d.LatencyP99Seconds == 0: // These flags ask what Faster has answered.
+		return words.Paragraph(threaded, a.hint("For that plan, add --choice threads --max-threads %d --max-consumers %d.", f.Threads, f.Consumers))
 	case f.Threads > 0:
 		return threaded
 	case a.threadsToday() > 1 && f.KeyUtilisation > a.limit() && times(f.KeyUtilisation/a.limit()) == times(f.Factor):
@@ -140,38 +160,21 @@ func (a alternatives) waitInstead() string {
 
 // liftingFlag returns the flag and the value that give the plan of Advice.Binding.
 func (a alternatives) liftingFlag() string {
-	switch p := a.Binding.Plan; a.Binding.Limit {
+	d := a.Binding.Demand
+	switch a.Binding.Limit {
 	case plan.MaxThreadsLimit:
-		return fmt.Sprint("--max-threads ", p.Threads)
+		return fmt.Sprint("--max-threads ", d.MaxThreads)
 	case plan.MaxConsumersLimit:
-		return fmt.Sprint("--max-consumers ", p.Consumers)
+		return fmt.Sprint("--max-consumers ", d.MaxConsumers)
 	case plan.MaxPartitionsLimit:
-		return fmt.Sprint("--max-partitions ", p.Partitions)
+		return fmt.Sprint("--max-partitions ", d.MaxPartitions)
 	case plan.CountLimit:
-		return fmt.Sprint("--to ", p.Partitions)
+		return fmt.Sprint("--to ", d.To)
 	case plan.RecoveryLimit:
-		outage, factor := a.Demand.OutageSeconds, 1000.0 // The flag allows no higher factor.
-		if catchUp := p.Headroom.CatchUpSeconds; catchUp != nil {
-			factor = min(factor, *catchUp/time.Hour.Seconds())
-		}
-		drain := roundUp(outage * factor / 60)
-		return fmt.Sprintf("--recover %v/%v", units.Duration(outage*1e9), units.Duration(drain*60e9))
+		return fmt.Sprintf("--recover %v/%v", units.Duration(d.OutageSeconds*1e9), units.Duration(d.DrainSeconds*1e9))
 	}
-	return "--partition-rate " + a.neededPartitionRate().String()
-}
-
-// neededPartitionRate returns the write limit under which the plan of Advice.Binding is within its target.
-func (a alternatives) neededPartitionRate() units.Rate {
-	// The write utilisation of the plan refers to the lifted limit, in the unit of the user's.
-	needed := cmp.Or(a.Demand.PartitionRate, plan.DefaultPartitionRate())
-	needed.PerSecond = roundUp(a.Binding.Plan.Written() * plan.UnlimitedRate / a.Demand.Utilisation)
-	return needed
+	return "--partition-rate " + d.PartitionRate.String()
 }
 
 // times formats a factor. It rounds up to two digits, because a smaller factor would not be enough.
-func times(factor float64) string { return units.FormatNumber(roundUp(factor)) + " times" }
-
-func roundUp(x float64) float64 {
-	step := math.Pow10(int(math.Floor(math.Log10(x))) - 1)
-	return units.Round(math.Ceil(x/step-1e-9)*step, 2) // The slack keeps 1.5 from becoming 1.6.
-}
+func times(factor float64) string { return units.FormatNumber(units.RoundUp(factor, 2)) + " times" }

@@ -54,10 +54,10 @@ func (a answer) changes(p *plan.Proposal) []string {
 		pause = "The producers must stop during the rollout."
 	}
 	if !a.grows(p) {
-		return words.NonEmpty([]string{a.hashing(p), routingOf(p), words.Paragraph(a.size(p), spare(p), growsLater(p)), pause})
+		return words.NonEmpty([]string{a.hashing(p), routingOf(p), words.Paragraph(a.size(p), spare(p), schedule(a).firstLasts(p)), pause})
 	}
 	return words.NonEmpty([]string{
-		a.whatWouldDo(p), a.growth(p), words.Paragraph(growthLoses, pause), a.hashing(p), routingOf(p), words.Paragraph(spare(p), growsLater(p)),
+		a.whatWouldDo(p), a.growth(p), words.Paragraph(growthLoses, pause), a.hashing(p), routingOf(p), words.Paragraph(spare(p), schedule(a).firstLasts(p)),
 	})
 }
 
@@ -70,20 +70,15 @@ func (a answer) growth(p *plan.Proposal) string {
 	return fmt.Sprintf(format, a.Today.Partitions, p.Partitions, groupOf(p))
 }
 
-// growsLater is empty unless the plan starts with another group than that for the horizon.
-func growsLater(p *plan.Proposal) string {
-	if p.ConsumersToday == 0 {
-		return ""
-	}
-	return "That number of consumers is for today's peak, and must grow later."
-}
-
 // size gives the topic and the group of a plan that adds no partitions to an existing topic.
 func (a answer) size(p *plan.Proposal) string {
 	partitions, group := units.Plural(p.Partitions, "partition"), groupOf(p)
 	switch today := a.Today; {
 	case today == nil:
 		return fmt.Sprintf("Create %s, and run %s.", partitions, group)
+	case rollout(a).to(p).Reassigns():
+		return fmt.Sprintf("Keep %s and %s, but give each partition its own consumer, as the range assignor does. "+
+			"Today, some consumers have several partitions and others have none.", partitions, group)
 	case p.Choice == plan.Today && p.Keeps.Routes():
 		return fmt.Sprintf("Keep the deployed plan, with %s, %s and %s.", reports.ChoiceNoun(p.Keeps), partitions, group)
 	case p.Consumers == today.Consumers && !a.addsThreads(p) && !rollout(a).to(p).Shares():

@@ -1,7 +1,6 @@
 package plancmd
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"strconv"
@@ -9,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/wording"
 )
 
@@ -133,14 +133,25 @@ func (c capacity) roomLeft() string {
 
 // headroom says up to which peak the starting group is within the target, and so when to plan again.
 func (c capacity) headroom() string {
+	if schedule(c).isDated() {
+		return schedule(c).countLasts()
+	}
 	p, d := c.best.AtStart(), c.Demand
 	rate := units.Round(p.Headroom.Rate, 3)
 	reached := fmt.Sprintf("This group reaches %s at %s.", c.target(), c.rate(rate))
 	if p.Written()/d.Utilisation > p.Utilisation/c.limit() { // Unlike DecidedBy, this is about the starting group.
 		reached = fmt.Sprintf("The busiest partition reaches %s of its write limit at %s.", units.FormatLimit(d.Utilisation), c.rate(rate))
 	}
+	if p.DecidedBy == plan.AssignmentLimit {
+		reached = fmt.Sprintf("This group is enough up to %s, above which over %s of the possible assignments overload a consumer.",
+			c.rate(rate), toleratedAssignments())
+	}
 	if p.Remedy() == plan.Overflow {
 		reached = words.Paragraph("The partitioner diverts more as the traffic grows.", reached)
+	}
+	again := "it"
+	if p.DecidedBy == plan.AssignmentLimit {
+		again = c.target()
 	}
 	switch isAbove := rate <= units.Round(min(d.PeakRate, c.Need.Rate), 3); {
 	case p.Choice == plan.Quota:
@@ -158,8 +169,8 @@ func (c capacity) headroom() string {
 		return words.Paragraph(reached, fmt.Sprintf("Plan again before that. With more consumers and a new plan, the %d partitions handle %s.",
 			p.Partitions, c.rate(c.countLastsTo(p))))
 	case c.countLastsTo(p) > rate:
-		return words.Paragraph(reached, fmt.Sprintf("With more consumers, the %d partitions reach it at %s. Plan again before that rate.",
-			p.Partitions, c.rate(c.countLastsTo(p))))
+		return words.Paragraph(reached, fmt.Sprintf("With more consumers, the %d partitions reach %s at %s. Plan again before that rate.",
+			p.Partitions, again, c.rate(c.countLastsTo(p))))
 	}
 	return words.Paragraph(reached, "Plan again before that.")
 }
@@ -189,45 +200,33 @@ func (c capacity) largestKey() string {
 	return words.Paragraph(size, margin)
 }
 
-// withoutThreads returns the sentences that say how many partitions and single-threaded consumers could replace the thread pool
-// in the plan for a new topic. If the group starts without threads, they also say from which rate it needs them. The result is
-// empty for an existing topic, and for a plan that adds no threads.
+// withoutThreads returns the sentences that say which plan could replace the thread pool in the plan for a new topic, or the
+// larger pool for consumers that already have one. The result is empty for an existing topic, and for a plan that adds no threads.
 func (c capacity) withoutThreads() string {
 	if c.Count == nil || c.Today != nil || !c.addsThreads(c.best) {
 		return ""
 	}
-	if c.threadsToday() > 1 {
-		return c.withTodaysThreads()
-	}
-	var later, flag string
-	if first := c.best.AtStart(); first.Threads == 1 { // The user's maximum for the group can bring that moment forward.
-		later = fmt.Sprintf("The consumers need threads from %s at the latest.", c.roughRate(max(first.CarriedRate, c.countLastsTo(first))))
-	}
-	plain := c.Count.WithoutThreads
-	if plain == nil {
-		return cmp.Or(later, "The consumers need threads, because no group without them would work.")
-	}
-	if c.Demand.Choice != plan.Threads { // The flag would contradict that choice.
-		flag = c.hint("For that plan, add --max-threads 1.")
-	}
-	size := sizeOf(&plan.Proposal{Partitions: plain.Partitions, Consumers: plain.Consumers})
-	return words.Paragraph(later, fmt.Sprintf("Without threads, it takes %s, of which the busiest runs at %s %s.",
-		size, c.utilisation(plain.Utilisation), c.when()), flag)
-}
-
-// withTodaysThreads is like withoutThreads for consumers that already have some.
-func (c capacity) withTodaysThreads() string {
 	today, plain := c.threadsToday(), c.Count.WithoutThreads
-	if plain == nil {
+	switch {
+	case plain == nil && today > 1:
 		return fmt.Sprintf("The consumers need more than their %d threads %s, because no group would work with those.", today, c.when())
+	case plain == nil:
+		return fmt.Sprintf("The consumers need threads %s, because no group without them would work.", c.when())
 	}
 	var flag string
 	if c.Demand.Choice != plan.Threads { // The flag would contradict that choice.
 		flag = c.hint("For that plan, add --max-threads %d.", today)
 	}
-	size := sizeOf(&plan.Proposal{Partitions: plain.Partitions, Consumers: plain.Consumers, Threads: today})
-	return words.Paragraph(fmt.Sprintf("Without more threads, it takes %s, of which the busiest runs at %s %s.",
-		size, c.utilisation(plain.Utilisation), c.when()), flag)
+	format := "Without threads, it takes %s, of which the busiest runs at %s %s."
+	if today > 1 {
+		format = "Without more threads, it takes %s, of which the busiest runs at %s %s."
+	}
+	p := &plan.Proposal{Choice: plain.Choice, Partitions: plain.Partitions, Consumers: plain.Consumers, Threads: today}
+	size := sizeOf(p)
+	if p.Choice.Routes() || p.Choice == plan.NoKey {
+		size = fmt.Sprintf("%s on %s", reports.ChoiceNoun(p.Choice), size)
+	}
+	return words.Paragraph(fmt.Sprintf(format, size, c.utilisation(plain.Utilisation), c.when()), flag)
 }
 
 // shareOfKey keeps two digits of a share, which can be far below the 0.1% to which other shares are rounded.

@@ -113,6 +113,8 @@ func obstacleOf(p *plan.Proposal) string {
 	switch {
 	case p.Obstacle == plan.Overloaded && p.DecidedBy == plan.PartitionLimit:
 		return "above the write limit"
+	case p.Obstacle == plan.Overloaded && p.Utilisation <= 1 && p.DependsOnLuck():
+		return fmt.Sprintf("overloaded in %s of the assignments", units.FormatPercent(*p.OverloadedAssignments))
 	case recoversTooSlowly(p):
 		return "clears a backlog too slowly"
 	}

@@ -2,7 +2,6 @@ package plancmd
 
 import (
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -14,7 +13,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/reports/wording"
 )
@@ -39,7 +37,8 @@ func (f facts) list() []document.Fact {
 		list = append(list, document.Fact{Label: "Hot key", Text: f.oversizedKey()})
 	}
 	list = append(list, document.Fact{Label: "Groups", Text: groups{v}.others()},
-		document.Fact{Label: alternative, Text: words.Paragraph(stated{v}.alternatives(), alternatives{v}.text())})
+		document.Fact{Label: alternative, Text: words.Paragraph(stated{v}.alternatives(), alternatives{v}.text())},
+		document.Fact{Label: "Assignor", Text: alternatives{v}.otherAssignor()})
 	return slices.DeleteFunc(list, func(fact document.Fact) bool { return fact.Text == "" })
 }
 
@@ -119,9 +118,11 @@ func (f facts) today() string {
 	default:
 		text = fmt.Sprintf("%s runs at %s of its capacity %s.", busiest, load, when)
 	}
+	if f.toneOf(p) != document.Overloaded { // Otherwise the range changes nothing.
+		text = words.Paragraph(text, variation(f).ofToday(p.Variation))
+	}
 	if rate := p.Headroom.Rate; f.Demand.PeakRate < rate && rate < f.Need.Rate { // Only growth calls for the change.
-		years := math.Log(rate/f.Demand.PeakRate) / math.Log1p(f.Demand.GrowthPerYear)
-		return words.Paragraph(text, f.writes(p), fmt.Sprintf("Without a change, it reaches %s %s, at %s.", f.target(), reports.InYears(years), f.roughRate(rate)))
+		return words.Paragraph(text, f.writes(p), fmt.Sprintf("Without a change, this group is enough until %s, at %s.", schedule(f).date(rate), f.roughRate(rate)))
 	}
 	return words.Paragraph(text, f.writes(p))
 }
@@ -144,7 +145,11 @@ func (f facts) load() string {
 	default:
 		oneDown = fmt.Sprintf("While one consumer is down, the busiest runs at %s.", f.utilisation(*down))
 	}
-	return words.Paragraph(fmt.Sprintf("The busiest consumer runs at %s of its capacity %s.", load, when), oneDown, f.writes(p))
+	varies := variation(f).of(p.Variation)
+	if f.Today != nil && p.Partitions == f.Today.Partitions && p.Consumers == f.Today.Consumers {
+		varies = variation(f).ofToday(p.Variation)
+	}
+	return words.Paragraph(fmt.Sprintf("The busiest consumer runs at %s of its capacity %s.", load, when), varies, oneDown, f.writes(p))
 }
 
 // otherKeys gives the load and the latency by which a plan is judged if it only contains an overload.
@@ -172,13 +177,10 @@ func (f facts) writes(p *plan.Proposal) string {
 func (f facts) afterGrowth() string {
 	p := f.best
 	switch {
-	case !f.hasHorizon():
+	case !f.hasHorizon() || schedule(f).isDated():
 		return ""
 	case p.Headroom.TodayRate == 0: // The other facts are for the horizon too.
 		return fmt.Sprintf("The peak will be %s.", f.rate(f.Need.Rate))
-	case p.ConsumersToday > 0:
-		return words.Paragraph(fmt.Sprintf("The peak will be %s, and the group must grow to %s. The busiest will then run at %s.",
-			f.rate(f.Need.Rate), groupOf(p), f.utilisation(p.Utilisation)), f.writes(p))
 	}
 	return words.Paragraph(fmt.Sprintf("The peak will be %s. With the same group, the busiest consumer will then run at %s.",
 		f.rate(f.Need.Rate), f.utilisation(p.Utilisation)), f.writes(p))

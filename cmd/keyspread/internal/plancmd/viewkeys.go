@@ -200,9 +200,9 @@ func (k *KeyChoice) recommend(d *document.Document, best *KeyCandidate) {
 	default:
 		d.Summarize("To keep the order of each %s, use %s as the key.", entity, key)
 	}
-	d.Summarize("You then need %s.", planWords(best.Plan))
+	d.Summarize("You then need %s.", planWords(best.Plan.AtStart()))
 	if best.Plan.ConsumersToday > 0 {
-		d.Summarize("Until the traffic grows, you need only %s.", groupOf(best.Plan.AtStart()))
+		d.Summarize("The group must grow with the traffic, to %s %s.", groupOf(best.Plan), reports.InYears(k.Demand.HorizonYears))
 	}
 	if best.Plan.Partitions > k.Demand.Partitions && k.Demand.Partitions > 0 {
 		d.Summarize("Adding partitions cannot be undone.")
@@ -224,6 +224,8 @@ func (k *KeyChoice) recommend(d *document.Document, best *KeyCandidate) {
 	}
 	if k.Demand.Compacted {
 		d.Summarize("The topic is compacted, so its key also decides which records are deleted. Use a new topic for a new key.")
+	} else if k.Demand.Joined && k.replacesKey(best) {
+		d.Summarize("The topic is joined, so its keys must stay on their partitions. Use a new topic for a new key.")
 	}
 	d.Next = "Next: --steps prints the full plan and its commands, and -o keys.html writes a page."
 }

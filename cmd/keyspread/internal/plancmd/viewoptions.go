@@ -42,7 +42,7 @@ func (o options) add(d *document.Document) {
 	table := d.Table(title)
 	for _, p := range rows {
 		load := cell.Utilisation(loadColumn, p.Utilisation, o.limit())
-		if tone := o.toneOf(p); tone != document.Fine || canBeChosen(p) || p.Choice == plan.Today { // A tick would invite a choice.
+		if tone := o.toneOf(p); tone != document.Fine || canBeChosen(p) || p.Choice == plan.Today && !p.DependsOnLuck() { // A tick would invite a choice.
 			load = load.Judged(tone)
 		}
 		writes := cell.Utilisation(writesColumn, p.Written(), o.Demand.Utilisation).Judged(document.ToneOf(p.Written(), o.Demand.Utilisation))
@@ -131,6 +131,7 @@ func canBeChosen(p *plan.Proposal) bool {
 
 // name says what an option does.
 func (o options) name(p *plan.Proposal) string {
+	isLater := p.ConsumersToday > 0 // The answer has an earlier group, which this name must not seem to contradict.
 	switch p.Choice {
 	case plan.Today:
 		if o.hasHorizon() {
@@ -140,8 +141,14 @@ func (o options) name(p *plan.Proposal) string {
 	case plan.NewKey:
 		return "Change only the key"
 	case plan.Consumers:
+		if isLater {
+			return "Add consumers, as scheduled"
+		}
 		return "Run " + o.consumers(p)
 	case plan.Threads:
+		if isLater && p.ThreadsToday < p.Threads {
+			return fmt.Sprintf("Use %d threads, as scheduled", p.Threads)
+		}
 		return fmt.Sprintf("Give each consumer %d threads", p.Threads)
 	case plan.Partitions:
 		if o.Today == nil {
@@ -315,7 +322,7 @@ func (o options) flag(p *plan.Proposal) string {
 		return "(selected)"
 	case p == o.best && p.Feasible:
 		return "(recommended)"
-	case !canBeChosen(p) || p.Choice == plan.NewKey:
+	case !canBeChosen(p) || p.Choice == plan.NewKey || p.GivesWay:
 		return ""
 	case p.Choice == plan.Overflow && p == o.ReorderingWayOut() && !o.best.Feasible && o.Demand.Choice == "":
 		return "--allow-reorder"

@@ -146,15 +146,23 @@ func (r refusal) lifted() string {
 			"and stop the producers once.", sizeOf(p), r.utilisation(p.Utilisation))
 	}
 	flag := alternatives(r).liftingFlag()
-	if r.Binding.Limit == plan.PartitionLimit { // The count of that plan depends on the new limit.
+	if r.Binding.Limit == plan.PartitionLimit {
 		return words.Paragraph(fmt.Sprintf("There is a plan if the brokers sustain %s of writes per partition.",
-			alternatives(r).neededPartitionRate().InWords()), r.hint("To see it, use %s.", flag))
+			r.Binding.Demand.PartitionRate.InWords()), r.hint("To see it, use %s.", flag))
 	}
-	list := []string{fmt.Sprintf("Without that limit, the plan would be %s.", planWords(p))}
+	list := []string{fmt.Sprintf("Without that limit, the plan%s would be %s.", r.forHorizon(), planWords(p))}
 	if r.grows(p) {
 		list = append(list, "Adding partitions cannot be undone.")
 	}
 	return words.Paragraph(append(list, r.hint("For that plan, use %s.", flag))...)
+}
+
+// forHorizon follows the words "the plan". It is empty without growth.
+func (r refusal) forHorizon() string {
+	if !r.hasHorizon() {
+		return ""
+	}
+	return " for the peak " + r.horizon()
 }
 
 // otherChoice names a feasible plan, if only the user's choice has none.

@@ -57,6 +57,7 @@ func (v planView) screen() *document.Document {
 	}
 	d.Summary = answer{v}.sentences()
 	d.Facts = facts{v}.list()
+	schedule{v}.add(d)
 	options{v}.add(d)
 	d.Notes = append(d.Notes, rollout{v}.remarks()...)
 	groups{v}.addEvidence(d)

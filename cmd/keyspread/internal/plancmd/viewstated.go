@@ -39,6 +39,9 @@ func (s stated) verdict() string {
 	case tone == document.Overloaded:
 		return fmt.Sprintf("Your %s would be overloaded: on %s, %s would get %s of what it can process %s.",
 			group, topic, busiest, load, when)
+	case g.DependsOnLuck():
+		return words.Paragraph(fmt.Sprintf("Your %s would not be safe: on %s, %s would typically run at %s of its capacity %s.",
+			group, topic, busiest, load, when), openAssignment, variation(s).overloads(g.Variation))
 	case tone == document.AtRisk:
 		return fmt.Sprintf("Your %s would be above %s: on %s, %s would run at %s of its capacity %s.",
 			group, s.target(), topic, busiest, load, when)

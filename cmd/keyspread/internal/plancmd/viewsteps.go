@@ -113,7 +113,7 @@ func (r rollout) hasSteps() bool {
 func (r rollout) to(p *plan.Proposal) steps.Change {
 	c := steps.Change{Site: r.Site, Client: r.Hashing.Client, Today: r.Demand, To: p.AtStart(), LiveGroups: r.Groups}
 	c.Drain = r.Drain
-	c.Later = r.laterGroup(p)
+	c.Later = schedule(r).step(p)
 	c.Consumer = cmp.Or(r.Demand.Consumer(), clientlib.Of(c.Client))
 	c.Findings = r.Findings
 	c.OverflowLimits = words.Paragraph(r.fleetLimit(), r.floodLimit(c.To))
@@ -131,15 +131,6 @@ func (r rollout) to(p *plan.Proposal) steps.Change {
 		c.Overloaded = r.Today.Utilisation > 1
 	}
 	return c
-}
-
-// laterGroup says when the group of startingPlan must grow. It is empty if the plan has only one size.
-func (r rollout) laterGroup(p *plan.Proposal) string {
-	if p.ConsumersToday == 0 {
-		return ""
-	}
-	return fmt.Sprintf("When the peak reaches %s, enlarge the group. You will need %s %s.",
-		r.roughRate(p.Headroom.TodayRate), steps.GroupOf(p), r.horizon())
 }
 
 // planAgain is the step that leads to the withheld partitions, or to other settings of the clients. It is usually nil.

@@ -3,7 +3,6 @@ package setup
 import (
 	"slices"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/partition/assignor"
@@ -40,12 +39,17 @@ func (s *Setup) libraryMatters() bool {
 	return !guarantees(stated) || !guarantees(clientlib.Of(s.Hashing().WithDefaults().Client))
 }
 
-// describeAssignment gives the group of a saved plan its library, the size from which it has grown, and any live assignment.
-func (s *Setup) describeAssignment(g *bench.Group, a *plan.Advice) {
-	g.Library, g.Owners = a.Demand.ConsumerClient, s.liveOwners()
-	if d := a.Demand; g.GrownFrom.Members == 0 && d.Partitions > 0 && d.Consumers > 0 {
-		g.GrownFrom = assignor.Size{Partitions: d.Partitions, Members: d.Consumers}
+// liveAssignment is like liveOwners for the planner, which leaves out the members that no partition is left for.
+func (s *Setup) liveAssignment() *plan.Assignment {
+	owners := s.liveOwners()
+	if owners == nil {
+		return nil
 	}
+	surplus := max(0, slices.Max(owners)+1-len(owners))
+	for p := range owners {
+		owners[p] -= surplus
+	}
+	return &plan.Assignment{Owners: owners}
 }
 
 // useOwnConsumers lets a verification predict the group that it really starts, which is a new one of franz-go clients.

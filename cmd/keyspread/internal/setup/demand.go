@@ -39,7 +39,7 @@ func (s *Setup) Demand() plan.Demand {
 		d.LiveBytes = s.liveBytes()
 	}
 	if s.Live.Planned != nil && !s.isNewTopic() {
-		d.Lag = lagOn(s.Live.Planned, s.Live.Topic)
+		d.Lag, d.Assignment = lagOn(s.Live.Planned, s.Live.Topic), s.liveAssignment()
 	}
 	if s.Purpose == Planning && s.Plan != nil {
 		d.Base = new(*s.Plan.Deployed.Base)

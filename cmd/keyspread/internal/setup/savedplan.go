@@ -71,7 +71,6 @@ func (s *Setup) usePlan(ctx context.Context) error {
 		return err
 	}
 	d := p.Deployed
-	d.RetentionSeconds = 0        // It needs the brokers, which a plan does not save.
 	if s.Choice.V == plan.Quota { // Quotas are for today's rate.
 		d.GrowthPerYear, d.HorizonYears = 0, 0
 	}
@@ -171,6 +170,7 @@ func (s *Setup) Situation() (*contract.Situation, error) {
 	a.Demand.PeakRate *= s.resizing()
 	a.Demand.ConsumerRate, a.Demand.PerThread, a.Demand.ConstantTimes = d.ConsumerRate, d.PerThread, d.ConstantTimes
 	a.Demand.Assignor, a.Demand.ConsumerClient, a.Demand.MaxThreads = d.Assignor, d.ConsumerClient, d.MaxThreads
+	a.Demand.Assignment = d.Assignment
 	a.Demand.WindowSeconds, a.Demand.RecordBytes, a.Demand.PartitionRate = d.WindowSeconds, d.RecordBytes, d.PartitionRate
 	a.Demand.GrowthPerYear, a.Demand.HorizonYears, a.Demand.Utilisation = d.GrowthPerYear, d.HorizonYears, d.Utilisation
 	a.Demand.Seed, a.Demand.MaxSimulatedRecords, a.Demand.MaxKeySets = d.Seed, d.MaxSimulatedRecords, d.MaxKeySets

@@ -202,7 +202,6 @@ func (s *Setup) ofPlan(ctx context.Context) (*scenario.Scenario, error) {
 	if len(s.Partitions.V) > 1 && now.Advice.Plans[0].Remedy() != plan.ShareGroup {
 		e.Group.Consumers = s.Consumers.V // The first count may have had no work for some.
 	}
-	s.describeAssignment(&e.Group, now.Advice)
 	sc := s.build(s.Name.V, e)
 	sc.Question = fmt.Sprintf("How does the plan (%s) run?", now.Advice.Plans[0].Choice)
 	sc.TablesFromTraffic = s.Plan.OwnInput

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"math"
 	"slices"
 
@@ -64,6 +65,7 @@ type Growth struct {
 	Counts         []*bench.Result // with a consumer for each partition; the count in question is first
 	Group          *bench.Result   // nil if the group has a consumer for each partition too
 	Recommended    bool            // the group is that of a plan, and not today's
+	Schedule       []plan.Stage    // of that plan; nil if it is for other traffic
 }
 
 // defaultYears is how far the chart of growth looks without a horizon.
@@ -265,6 +267,9 @@ func (p *plotter) addGrowth(ctx context.Context) error {
 		best := p.advice.Plans[0]
 		group.Group.Consumers, group.Group.Threads = cmp.Or(best.ConsumersToday, best.Consumers), cmp.Or(best.ThreadsToday, best.Threads)
 		p.Growth.Recommended = true
+		if p.hasPlannedTraffic() {
+			p.Growth.Schedule = best.Schedule
+		}
 	}
 	if n := group.Group.Consumers; (n == 0 || n >= own) && max(1, group.Group.Threads) == threads {
 		return nil
@@ -274,6 +279,16 @@ func (p *plotter) addGrowth(ctx context.Context) error {
 		p.Growth.Group = ofGroup[0]
 	}
 	return err
+}
+
+// hasPlannedTraffic reports whether the chart has the traffic, the topic and the consumers for which the schedule was made.
+func (p *plotter) hasPlannedTraffic() bool {
+	s := p.setup
+	if p.saved == nil {
+		return s.Edits.Paths() == nil && p.advice.Plans[0].Remedy() == "" // The chart has key hashing.
+	}
+	isFlag := func(origin setup.Origin) bool { return origin == setup.FromFlag }
+	return s.Plan.OwnInput && s.Edits.Paths() == nil && !slices.ContainsFunc(slices.Collect(maps.Values(s.Origins())), isFlag)
 }
 
 // addSurge raises the largest tenant, as the review of a plan does, if no tenant is delayed at the given rate. Every protection

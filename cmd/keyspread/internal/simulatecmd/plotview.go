@@ -268,7 +268,7 @@ func (v plotView) growth() *document.Chart {
 		}
 		return options
 	}
-	outlook := reports.Outlook{PerYear: g.PerYear, Years: g.Years, Counts: today(g.Counts...)}
+	outlook := reports.Outlook{PerYear: g.PerYear, Years: g.Years, Counts: today(g.Counts...), Schedule: g.Schedule}
 	if g.Group != nil {
 		outlook.Group = &today(g.Group)[0]
 		outlook.Group.Noun = "today's " + units.Plural(g.Group.Consumers, "consumer")

@@ -115,8 +115,8 @@ func TestAStickyGroupShowsItsRange(t *testing.T) {
 	other.Findings = []finding.Finding{{Code: finding.UnluckyAssignment, Value: 0.45, Limit: 1.5}}
 	outcome.Results = append(outcome.Results, &other)
 	screen = strings.Join(strings.Fields(cmdtest.Encode(t, document.Text, Screen(remedy.All, outcome))), " ")
-	assert.Equal(t, strings.Count(screen, "of the groups that can form"), 1, screen)
-	assert.Assert(t, strings.Contains(screen, "In up to 45% of the groups"), screen)
+	assert.Equal(t, strings.Count(screen, "of the possible assignments"), 1, screen)
+	assert.Assert(t, strings.Contains(screen, "In up to 45% of the possible"), screen)
 }
 
 func TestSimulateASavedPlan(t *testing.T) {

@@ -43,7 +43,7 @@ type Change struct {
 	// Drain is nil if the rates are unknown.
 	Drain      *metrics.Drain
 	Overloaded bool // a consumer is above 100% today
-	// Later says when the group must grow further. It may be empty.
+	// Later says from which rates the group must grow further. It may be empty.
 	Later     string
 	ForReview bool // the reader does not run this command
 
@@ -64,6 +64,11 @@ func (c Change) Routes() bool { return c.To.Choice.Routes() }
 
 // Shares reports whether a share group is to take the place of an ordinary one.
 func (c Change) Shares() bool { return c.To.Choice == plan.ShareGroup && c.To.Keeps != plan.ShareGroup }
+
+// Reassigns reports whether the group has a consumer for each partition already, and needs only another assignment.
+func (c Change) Reassigns() bool {
+	return c.To.Choice == plan.Consumers && c.Today.Assignment != nil && c.Today.Consumers >= c.Today.Partitions
+}
 
 // deployed returns the remedy of an earlier plan that is in force today, or "".
 func (c Change) deployed() plan.Choice { return cmp.Or(c.Today.Base, new(plan.Deployment)).Remedy }
@@ -99,7 +104,7 @@ func (c Change) needsOrder() bool {
 }
 
 func (c Change) changesGroup() bool {
-	return c.To.Consumers > 0 && (c.IsNew() || c.Shares() || c.addsThreads() ||
+	return c.To.Consumers > 0 && (c.IsNew() || c.Shares() || c.addsThreads() || c.Reassigns() ||
 		c.To.Consumers != c.Today.Consumers) ||
 		len(c.LiveGroups.Growing()) > 0
 }
@@ -179,7 +184,7 @@ func (c Change) Procedure() document.Procedure {
 	add(hasFile && !c.Shares() && (c.Live || !c.limitsTenants()), "check-plan", c.checkPlan)
 	add(!c.contains(), "verify", c.checkLag)
 	add(c.contains(), "verify", c.checkOthers)
-	steps[len(steps)-1].Text = words.Paragraph(steps[len(steps)-1].Text, c.Later)
+	add(c.Later != "", "scale-consumers", func() document.Step { return document.Step{Text: c.Later} })
 	return document.Procedure{Steps: c.withRemarks(steps), Undo: c.undo()}
 }
 
@@ -365,7 +370,9 @@ func (c Change) runConsumers() document.Step {
 	if c.runsEarly() && c.To.Consumers > c.Today.Partitions {
 		s.Text += fmt.Sprintf(" Until the topic grows, only %d have work.", c.Today.Partitions)
 	}
-	if c.To.Consumers > 1 && c.To.Threads <= 1 {
+	if c.Reassigns() {
+		s.Text += " Restart them with the range assignor, which gives each partition its own consumer."
+	} else if c.To.Consumers > 1 && c.To.Threads <= 1 {
 		s = c.withInstances(s)
 	}
 	if c.sharesPartitions() {

@@ -138,6 +138,9 @@ var libraryRemedies = map[finding.Code][]remedy.Remedy{
 	finding.UnknownSize: {
 		{Text: "give the size of a record, as in --record-size 1kB", Flag: "record-size"},
 	},
+	finding.ShortRetention: {
+		{Text: "for the plan with that retention, use --retention {{flagtime .Limit}}", Flag: "retention"},
+	},
 	finding.SuspectKey: {
 		{Text: "{{if .Subject}}send these records with a null key, and plan with --ordered-by none{{end}}", Flag: "ordered-by"},
 		{
