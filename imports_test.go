@@ -50,7 +50,7 @@ var (
 		`reports/prometheus`:                 `cmd/.*`, // It brings in protobuf, which a program that prints a table does not need.
 
 		`github.com/twmb/franz-go/.*`: internal + `(kafka.*|redrivecmd|simulatecmd/verify)|partition/deploy.*|` +
-			`bench/testsupport/servertest|bench/consumer(/deadletter/headers|/examples/.*)?`,
+			`bench/testsupport/(servertest|grouptest)|bench/consumer(/deadletter/headers|/examples/.*)?`,
 		`github.com/jackc/pgx/.*`:      internal + `redrivecmd|bench/(dedup/postgres|consumer/examples/.*|testsupport/servertest)`,
 		`github.com/redis/rueidis`:     internal + `redrivecmd|bench/(dedup/redis|testsupport/servertest)`,
 		`github.com/itchyny/gojq`:      internal + `redrivecmd`,

@@ -1,22 +1,18 @@
 package assignor
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kfake"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 	"gotest.tools/v3/golden"
 
+	"github.com/keyspread/keyspread/bench/testsupport/grouptest"
 	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
@@ -48,7 +44,7 @@ func TestSamplesHoldRealGroups(t *testing.T) {
 				if byStart[start] == nil {
 					byStart[start] = new(score)
 				}
-				groups := realGroups(t, 10, today, planned, gap)
+				groups := grouptest.Owners(t, 10, grouptest.Start{Today: grouptest.Size(today), Planned: grouptest.Size(planned), Gap: gap})
 				load := slices.Clone(airports[planned.Partitions])
 				asTheyAre.add(load, samples, groups)
 				for range 50 {
@@ -96,127 +92,4 @@ func (s *score) add(load []int, samples, groups [][]int) {
 			s.within++
 		}
 	}
-}
-
-// realGroups returns the assignments of n groups that run at the same time. Each member starts up to gap after the last.
-func realGroups(t *testing.T, n int, today, planned Size, gap time.Duration) [][]int {
-	owners := make([][]int, n)
-	var running sync.WaitGroup
-	for i := range owners {
-		running.Go(func() {
-			var err error
-			owners[i], err = runGroup(t.Context(), today, planned, gap)
-			assert.Check(t, err, "from %v to %v", today, planned)
-		})
-	}
-	running.Wait()
-	if t.Failed() {
-		t.FailNow()
-	}
-	return owners
-}
-
-// A realGroup is a group of franz-go clients with their default balancer.
-type realGroup struct {
-	addrs   []string
-	clients []*kgo.Client
-
-	mu     sync.Mutex
-	owners map[int32]int
-}
-
-func runGroup(ctx context.Context, today, planned Size, gap time.Duration) ([]int, error) {
-	if today == (Size{}) {
-		today.Partitions = planned.Partitions
-	}
-	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(int32(today.Partitions), "t"))
-	if err != nil {
-		return nil, err
-	}
-	defer cluster.Close()
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	g := &realGroup{addrs: cluster.ListenAddrs(), owners: map[int32]int{}}
-	defer g.stopAfter(0)
-	if today.Members > 0 {
-		if _, err := g.resize(ctx, today, gap); err != nil {
-			return nil, err
-		}
-	}
-	if today.Partitions < planned.Partitions {
-		if _, err := kadm.NewClient(g.clients[0]).UpdatePartitions(ctx, planned.Partitions, "t"); err != nil {
-			return nil, err
-		}
-		for _, c := range g.clients {
-			c.ForceMetadataRefresh()
-		}
-	}
-	return g.resize(ctx, planned, gap)
-}
-
-// resize starts or stops members, and waits until all partitions are assigned evenly.
-func (g *realGroup) resize(ctx context.Context, s Size, gap time.Duration) ([]int, error) {
-	g.stopAfter(s.Members)
-	for len(g.clients) < s.Members {
-		if err := g.start(); err != nil {
-			return nil, err
-		}
-		time.Sleep(rand.N(gap + 1))
-	}
-	for ; ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
-		if owners := g.evenOwners(s); owners != nil {
-			return owners, nil
-		}
-	}
-	return nil, ctx.Err()
-}
-
-func (g *realGroup) start() error {
-	number := len(g.clients)
-	record := func(assigned bool) func(context.Context, *kgo.Client, map[string][]int32) {
-		return func(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
-			g.mu.Lock()
-			defer g.mu.Unlock()
-			for _, p := range partitions["t"] {
-				if assigned {
-					g.owners[p] = number
-				} else if g.owners[p] == number {
-					delete(g.owners, p)
-				}
-			}
-		}
-	}
-	c, err := kgo.NewClient(kgo.SeedBrokers(g.addrs...), kgo.ConsumerGroup("g"), kgo.ConsumeTopics("t"), kgo.DisableAutoCommit(),
-		kgo.HeartbeatInterval(100*time.Millisecond), kgo.MetadataMinAge(100*time.Millisecond),
-		kgo.OnPartitionsAssigned(record(true)), kgo.OnPartitionsRevoked(record(false)), kgo.OnPartitionsLost(record(false)))
-	if err == nil {
-		g.clients = append(g.clients, c)
-	}
-	return err
-}
-
-// stopAfter stops all but the first n members.
-func (g *realGroup) stopAfter(n int) {
-	n = min(n, len(g.clients))
-	var stopping sync.WaitGroup
-	for _, c := range g.clients[n:] {
-		stopping.Go(c.Close)
-	}
-	stopping.Wait()
-	g.clients = g.clients[:n]
-}
-
-// evenOwners returns the assignment if it is complete and even, and otherwise nil.
-func (g *realGroup) evenOwners(s Size) []int {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	owners, counts := make([]int, s.Partitions), make([]int, s.Members)
-	for p, m := range g.owners {
-		owners[p] = m
-		counts[m]++
-	}
-	if len(g.owners) < s.Partitions || slices.Max(counts) > slices.Min(counts)+1 {
-		return nil
-	}
-	return owners
 }
