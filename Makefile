@@ -110,9 +110,10 @@ test-long: ## run the tests that make test skips or makes smaller; needs git, Py
 	$(GO_TEST) -short -tags purego ./partition/internal/bulkhash ./partition/keytable
 	$(GO) test -C bench/results/peers -vet=off $(PEERS_WITHOUT_CGO)
 
-test-nightly: ## run all tests at their largest size, and those of Spark and of Java's dead-letter libraries; needs what test-kafka needs
+test-nightly: ## run all tests at their largest size, and those of Spark, Java's groups and its dead-letter libraries; needs what test-kafka needs
 	$(GO_TEST) -timeout 1h ./...
 	$(KAFKA_TEST) -run '^TestJavaLibraries$$' ./bench/consumer/deadletter/headers
+	$(KAFKA_TEST) -run '^TestPlansHoldForJavaGroups$$' ./cmd/keyspread
 	$(GO) test -C $(PAYMENTS) -vet=off -tags kafka -count 1 -timeout 20m . -payments 100000
 	$(MAKE) test-spark
 
