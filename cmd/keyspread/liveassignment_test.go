@@ -61,6 +61,10 @@ func TestTodaysLoadIsThatOfTheLiveAssignment(t *testing.T) {
 			assert.Assert(t, today >= 0, "%+v", advice.Plans)
 			assert.Check(t, isLive(advice.Plans[today].Utilisation), "plan: %+v, want %v", advice.Plans[today], c.want)
 
+			if len(c.balancer.owned) >= 6 {
+				assert.Check(t, advice.Plans[0].Choice == "consumers" && strings.Contains(string(saved), "Restart them with the range assignor"), "%+v", advice.Plans)
+			}
+
 			// With faster consumers, the saved plan keeps the topic as it is.
 			saved = keyspread("plan", "--consumer-rate", "5000/s")
 			for name, content := range map[string][]byte{"plan.json": saved, "orders.yaml": []byte("topic: orders\nclient: java\npartitions: 6\n")} {
