@@ -215,6 +215,11 @@ func TestFrozenPlans(t *testing.T) {
 			`[.scenario.kafka.broker["group.share.record.lock.duration.ms"], (.results[] | .strategy, .consumers)]`,
 			`["210000", "share-group", 36]`)
 	})
+	t.Run("schedule", func(t *testing.T) { // It starts with 7 consumers and ends with 48, so only its rows have 12.
+		t.Parallel()
+		expectFrozen(t, frozenJSON(t, exitCheckFailed, "check", frozenDir+"3f4d87e8/schedule.json", "users=50k", "--rate", "1700/s"),
+			`.verdicts[0].rules[] | select(.rule == "utilisation") | [.consumers, (.message | contains("later group of 12 "))]`, `[7, true]`)
+	})
 	t.Run("invented", func(t *testing.T) { // The file has the description of its keys.
 		t.Parallel()
 		expectFrozen(t, frozenJSON(t, exitOK, "simulate", frozenPlans+"invented.json"),
