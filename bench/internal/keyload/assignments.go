@@ -69,8 +69,8 @@ func (t *Traffic) Outcomes(s Setup, a Assignments) Outcomes {
 
 // An Outcome is the load of the busiest consumer under one assignment, as a rate or as a utilisation.
 type Outcome struct {
-	Load   float64
-	Owners []int
+	Load    float64
+	Owners  []int
 	Counted bool // [Traffic.Recounted] has searched all windows for this load
 }
 
