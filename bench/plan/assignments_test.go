@@ -10,6 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/partition/keytable"
@@ -104,4 +105,20 @@ func TestRetentionMustCoverTheRecovery(t *testing.T) {
 	}
 	d.RetentionSeconds, d.Compacted = hour, true
 	assert.Check(t, advise(t, weighted(t, users(1000)), d).Plans[0].Feasible)
+}
+
+// One key needs 99.7% of a consumer, so that no count clears a backlog in time.
+func TestStickyGroupIsRefusedForTheSameReason(t *testing.T) {
+	testmode.SkipUnlessLong(t)
+	records := map[string]int64{}
+	for rank := range 200 {
+		records[fmt.Sprint("merchant-", rank)] = int64(1e9 / (rank + 1))
+	}
+	keys := weighted(t, records)
+	total, _ := keys.Total()
+	d := plan.Demand{PeakRate: 0.997 * 4000 * float64(total) / 1e9, ConsumerRate: 4000, MaxPartitions: 400}
+	ranged := advise(t, keys, d).Plans[0]
+	d.Assignor = assignor.Uniform
+	sticky := advise(t, keys, d).Plans[0]
+	assert.Check(t, !ranged.Feasible && sticky.Obstacle == ranged.Obstacle, "%s and %s", ranged.Obstacle, sticky.Obstacle)
 }
