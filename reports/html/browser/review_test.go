@@ -66,9 +66,9 @@ func (b tab) enter(rate, throughput float64) {
 	}
 }
 
-// option returns the texts in a row of the first table, by column. The row is the first whose name starts with the given text.
+// option returns the texts in a row of the table of options, by column. The row is the first whose name starts with the given text.
 func (b tab) option(name string) map[string]string {
-	return value[map[string]string](b, `const [header, ...rows] = all("table")[0].rows;
+	return value[map[string]string](b, `const [header, ...rows] = all("table").find(t => t.rows[0].cells[0].textContent == "Option").rows;
 		const row = rows.find(r => r.cells[0].firstChild.textContent.startsWith(%q));
 		Object.fromEntries([...row.cells].map((c, i) => [header.cells[i].textContent, c.textContent]))`, name)
 }

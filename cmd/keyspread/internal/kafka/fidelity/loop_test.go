@@ -69,12 +69,12 @@ func TestKafkaNewKey(t *testing.T) {
 	_, backlog := s.counts()
 	assert.Assert(t, backlog > 200, "the group must fall behind, but its backlog is %d", backlog)
 
-	check := p.Steps[len(p.Steps)-2]
+	check := p.Steps[len(p.Steps)-3]
 	assert.Equal(t, check.Action, "check-plan")
 	_, err = s.shell(check.Command)
 	assert.ErrorContains(t, err, "exit status 3", "the producers have not switched yet")
 
-	p.Steps = p.Steps[:len(p.Steps)-2]
+	p.Steps = p.Steps[:len(p.Steps)-3]
 	s.follow(p)
 	s.awaitTraffic(20 * time.Second) // The step asks for two windows.
 	_, err = s.shell(check.Command)
@@ -302,6 +302,7 @@ func (s *system) follow(p planFile) {
 			s.awaitRecovery()
 		case "prepare-producers", "prepare-key": // The jar is on their class path, and they can build either key.
 		case "confirm", "verify": // The handlers are as the plan assumes, and the lag has drained.
+		case "scale-consumers": // The peak does not rise.
 		default:
 			t.Fatalf("unknown action %q", step.Action)
 		}
