@@ -65,7 +65,7 @@ func (r ranker) withoutWaits() ranker {
 // and infinite for one that would never catch up.
 func (b backlogs) slowdown(a allocation) float64 {
 	var utilisation, longest float64
-	settings := polls{b.model}.kafka(a)
+	settings := polls(b).kafka(a)
 	for _, partitions := range b.backlogsByConsumer(a) {
 		var rate, busiest, largestKey float64
 		for _, p := range partitions {

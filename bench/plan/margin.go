@@ -155,7 +155,7 @@ func (m margins) growingKeys(a allocation) (assumed float64, withLargest func(sh
 // headroom returns what a candidate survives: more traffic, a new key and an outage.
 func (m margins) headroom(c *candidate) *Headroom {
 	h := &Headroom{Rate: m.limitRate(c), NewKeyRate: m.roomForNewKey(c.allocation)}
-	if seconds := (backlogs{m.model}).promisedCatchUp(c); !math.IsInf(seconds, 1) {
+	if seconds := (backlogs(m)).promisedCatchUp(c); !math.IsInf(seconds, 1) {
 		h.CatchUpSeconds = &seconds
 	}
 	return h
