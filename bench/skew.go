@@ -256,14 +256,7 @@ func (m *skewModel) largest(kind senderKind) (index int, peak float64) {
 	if kind == ofKey {
 		return m.load.Largest()
 	}
-	if m.tenants() == nil {
-		return 0, 0
-	}
-	peaks := m.tenants().Peaks()
-	if floats.Count(func(peak float64) bool { return peak > 0 }, peaks) < 2 {
-		return 0, 0
-	}
-	return floats.MaxIdx(peaks), floats.Max(peaks)
+	return m.tenants().Largest()
 }
 
 func (m *skewModel) sender(kind senderKind, index int) keyload.Sender {
@@ -453,15 +446,8 @@ func (m *skewModel) weigh(e *Experiment, kind senderKind, index int, factor floa
 			return fmt.Errorf("%w: the largest tenant shares its keys with other tenants", ErrCannotScale)
 		}
 	}
-	if t.Replays() {
-		if len(e.Changes)+len(e.Group.Stops)+len(e.Group.Speeds) > 0 {
-			return fmt.Errorf("%w: the group or the topic changes during a replay", ErrCannotScale)
-		}
-		t.Speed, t.Duration = 0, m.load.ComparedTime(e.Topic.Partitions, e.threadRate(), 0)
-		e.Peak, e.Warmup = time.Duration(m.load.Width), t.Duration/keyload.WarmupOneIn
-	}
-	if t.PeakRate == 0 && m.load.Timed() { // The mean rate would give another peak.
-		t.Rate, t.PeakRate = 0, asStated(m.load.PeakRate())/m.load.RecordSize
+	if err := m.stopReplay(e); err != nil {
+		return err
 	}
 	weights := slices.Clone(e.weights())
 	if weights == nil {
@@ -473,6 +459,23 @@ func (m *skewModel) weigh(e *Experiment, kind senderKind, index int, factor floa
 	e.weighted = keyWeights{t.Keys, weights}
 	if t.Ordering != nil {
 		t.Ordering = weighPairs(*t.Ordering, t.Keys, weights, keys, factor)
+	}
+	return nil
+}
+
+// stopReplay gives a recording the peak rate that it has, so that its keys can be weighted. The experiment must have a copy of
+// its traffic.
+func (m *skewModel) stopReplay(e *Experiment) error {
+	t := e.Traffic
+	if t.Replays() {
+		if len(e.Changes)+len(e.Group.Stops)+len(e.Group.Speeds) > 0 {
+			return fmt.Errorf("%w: the group or the topic changes during a replay", ErrCannotScale)
+		}
+		t.Speed, t.Duration = 0, m.load.ComparedTime(e.Topic.Partitions, e.threadRate(), 0)
+		e.Peak, e.Warmup = time.Duration(m.load.Width), t.Duration/keyload.WarmupOneIn
+	}
+	if t.PeakRate == 0 && m.load.Timed() { // The mean rate would give another peak.
+		t.Rate, t.PeakRate = 0, asStated(m.load.PeakRate())/m.load.RecordSize
 	}
 	return nil
 }

@@ -24,6 +24,9 @@ const (
 	// Load has a bar for the load of each partition or consumer, in a panel for each strategy.
 	Load ChartName = "load"
 
+	// Limits shows how far the rate, the processing time, the largest key and the largest tenant can each grow.
+	Limits ChartName = "limits"
+
 	// Strategies is the table of [PrintTable], drawn as bars.
 	Strategies ChartName = "strategies"
 
@@ -63,7 +66,7 @@ const (
 
 // ChartNames returns the names of all charts, in the order in which a design review would present them.
 func ChartNames() []ChartName {
-	return []ChartName{Load, Strategies, Keys, Timeline, Partitions, Salts, Skew, Sweep, Growth, Churn, Migration, Tenants, Lag}
+	return []ChartName{Load, Limits, Strategies, Keys, Timeline, Partitions, Salts, Skew, Sweep, Growth, Churn, Migration, Tenants, Lag}
 }
 
 // Question returns the question that the chart answers, such as "How many partitions do we need?". It returns "" for an unknown
@@ -71,6 +74,7 @@ func ChartNames() []ChartName {
 func (n ChartName) Question() string {
 	return map[ChartName]string{
 		Load:       "What does the hot key do, and what does each fix change?",
+		Limits:     "What breaks first?",
 		Strategies: "How do all the strategies compare?",
 		Partitions: "How many partitions do we need?",
 		Salts:      "How many salts, and at what cost?",

@@ -70,6 +70,8 @@ func (c *PlanCharts) Chart(name ChartName) (*document.Chart, error) {
 	switch name {
 	case Load:
 		chart = c.load()
+	case Limits:
+		chart, needs = c.limits(), "a feasible plan"
 	case Strategies:
 		chart, needs = c.strategies(), "several options that have a size"
 	case Partitions:

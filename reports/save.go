@@ -76,7 +76,8 @@ func (e *NotApplicable) Error() string { return fmt.Sprintf("the chart %s needs 
 //   - [Partitions] needs rows with several partition counts, and [Skew] rows that differ in the share of their largest key. To
 //     get those, call [bench.Run] once for each value, and put all results into one comparison.
 //   - [Salts] needs rows with several numbers of salts; see [Comparison.SaltPoints].
-//   - [Growth], [Timeline], [Churn] and [Sweep] cannot be drawn from results alone. Call the method of [Charts] with that name.
+//   - [Limits], [Growth], [Timeline], [Churn] and [Sweep] cannot be drawn from results alone. Call the method of [Charts] with
+//     that name.
 //
 // The error is a [*NotApplicable] if the rows lack what the chart needs. An unknown name gives a plain error.
 func (c *Comparison) Chart(name ChartName, charts *Charts) (*document.Chart, error) {
@@ -112,7 +113,7 @@ func (c *Comparison) Chart(name ChartName, charts *Charts) (*document.Chart, err
 			chart = charts.Skew("key", nil, points...)
 		}
 		needs = "results for several shares of the largest key"
-	case Growth, Timeline, Churn, Sweep:
+	case Limits, Growth, Timeline, Churn, Sweep:
 		needs = "more than results; see the method of reports.Charts with that name"
 	default:
 		return nil, errors.New("there is no chart " + string(name) + "; see reports.ChartNames")

@@ -112,9 +112,10 @@ type Advice struct {
 	// Generated describes the traffic if that was generated, and is nil if it was recorded.
 	Generated *Generated `json:"-"`
 
-	// KeyMargin says how much larger the largest generated key could be. It is nil for recorded traffic, if the first plan is
-	// infeasible or copes with a key of any size, and for [Quota] or a plan with a Containment or a Wait.
-	KeyMargin *KeyMargin `json:"keyMargin,omitempty"`
+	// Limits says what would have to happen for the first plan to fail, as it starts: at today's peak, with its first group. It is
+	// nil if that plan is infeasible. With a Containment, the limits are those of the other keys' consumers. If bursts wait, they
+	// are those of the mean load. A latency target can be missed before any of them.
+	Limits metrics.Limits `json:"limits,omitempty"`
 
 	// LatencyUnconfirmed is true if the input cannot show the bursts that decide the latency target, because it has no
 	// timestamps, or is too sparse, too coarse or too large. A feasible plan then meets that target only if there are no such
@@ -232,7 +233,7 @@ func (a *Advice) AddFindings(findings ...finding.Finding) {
 	a.OtherAssignor = nil
 	a.Drain = nil
 	a.Oversized = nil
-	a.KeyMargin = nil
+	a.Limits = nil
 	a.Enough = ""
 	a.WithoutQuotas = ""
 }

@@ -95,6 +95,9 @@ type Load struct {
 	// still fit. It is nil if [Load.HasSurge].
 	Uncontained []metrics.TenantQuota `json:",omitempty"`
 
+	// Limits is like [Advice.Limits] for the traffic and the group that were judged. It is nil if one of the findings is a blocker.
+	Limits metrics.Limits `json:",omitempty"`
+
 	// Findings has the reasons to doubt these figures.
 	Findings []finding.Finding `json:"findings,omitempty"`
 }
@@ -153,7 +156,11 @@ func (a *Advice) ApplyUnder(c Conditions, t *traffic.Traffic, topic partition.To
 	if err := a.judgeTimes(c, s, judged, load); err != nil {
 		return nil, err
 	}
-	return load, nil
+	if !finding.Blocked(load.Findings) {
+		s.demand.Utilisation = judged.demand.Utilisation
+		load.Limits, err = s.limits(best)
+	}
+	return load, err
 }
 
 // load returns the load and the verdict, without the doubts about the traffic. m is the model of the situation, or that of the

@@ -43,6 +43,7 @@
 //
 // # After the plan
 //
+//   - [Advice.Limits] says what would have to happen for the plan to fail.
 //   - [Review] is like Advise, and adds the data for the charts of a design review. Package reports draws them.
 //   - [Advice.Apply] checks whether the plan still holds under later traffic.
 //   - [Advice.Deployed] returns the demand from which to plan again, once the plan is in production.
@@ -81,7 +82,7 @@ import (
 //  1. The load of a candidate. An estimate has the rate of every key in the busiest time windows, from the same source as
 //     bench.Run (estimate.go, names.go, trials.go). An allocation assigns keys to partitions, and partitions to consumers
 //     (allocation.go). A model gives the load of an allocation under a demand (model.go, load.go). Small types on top of the
-//     model each add one subject: polls, backlogs, limiter, breakdown and margins.
+//     model each add one subject: polls, backlogs, limiter, breakdown, margins and strain.
 //  2. The search. A space lists the candidates of each option, or Choice (candidates.go, tables.go), and a counter says how many
 //     partitions must last (count.go). A pricer gives a candidate its figures and its cost (price.go, cost.go). A ranker finds the
 //     cheapest candidate of one option (rank.go, groups.go), and a chooser the option to recommend (choose.go, precedence.go).

@@ -105,7 +105,6 @@ func (p *planner) advice(ctx context.Context, requested Demand, decided decision
 	}
 	ordinary := best.obstacle == "" && best.flood == nil && best.choice != Quota && best.wait == nil
 	if ordinary {
-		a.KeyMargin = margins{p.model}.keyMargin(best.candidate)
 		a.Need.EvenConsumers = whatIf{p.describer}.evenConsumers(ctx, best)
 	}
 	if ordinary && best.choice == Today {
@@ -113,9 +112,13 @@ func (p *planner) advice(ctx context.Context, requested Demand, decided decision
 		a.Plans[0].Headroom.ActRate = whatIf{p.describer}.actRate(ctx, best.candidate)
 		a.Plans[0].Headroom.FewestConsumers = whatIf{p.describer}.fewestConsumers(ctx, best.candidate)
 	}
-	p.addRollout(ctx, a, best)
-	a.Stated = whatIf{p.describer}.statedGroup(ctx, a.Plans[0], best)
 	var err error
+	if first := p.addRollout(ctx, a, best); first != nil {
+		if a.Limits, err = p.starting(first).limits(a.Plans[0]); err != nil {
+			return nil, err
+		}
+	}
+	a.Stated = whatIf{p.describer}.statedGroup(ctx, a.Plans[0], best)
 	if a.Faster, err = (whatIf{p.present().describer}).faster(ctx, best); err != nil {
 		return nil, err
 	}

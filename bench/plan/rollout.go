@@ -23,15 +23,22 @@ func (ro *rollout) beforeGrowth() model {
 	return *ro.now
 }
 
-// addRollout sets the schedule, and the time to drain today's topic.
-func (p *planner) addRollout(ctx context.Context, a *Advice, best *remedy) {
+// starting returns the situation of the group with which a plan starts.
+func (p *planner) starting(first *candidate) *situation {
+	now := p.rollout.beforeGrowth()
+	return &situation{model: now, alloc: now.typical(first.allocation), consumers: now.groupSize(first.allocation)}
+}
+
+// addRollout sets the schedule, and the time to drain today's topic. It returns the group to start with, or nil without a plan.
+func (p *planner) addRollout(ctx context.Context, a *Advice, best *remedy) (first *candidate) {
 	present := p.present()
 	draining := present.today()
 	if today := a.Find(Today); today.Headroom != nil && today.Containment == nil && p.demand.growth() > 1 {
 		present.describeStart(today, newRanker(present.rollout.beforeGrowth()).judge(Today, draining))
 	}
 	if best.obstacle == "" {
-		first, plan := best.candidate, a.Plans[0]
+		first = best.candidate
+		plan := a.Plans[0]
 		switch {
 		case best.flood != nil, best.choice == Quota: // A smaller group would share the consumer of the flood.
 		case best.wait == nil:
@@ -52,6 +59,7 @@ func (p *planner) addRollout(ctx context.Context, a *Advice, best *remedy) {
 	if p.demand.Partitions > 0 {
 		a.Drain = present.rollout.drain(draining)
 	}
+	return first
 }
 
 // describeStart adds the group for today's rate to a plan for the horizon.

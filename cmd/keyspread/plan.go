@@ -104,7 +104,7 @@ func (o *planOptions) brokerFlags(r *runner) {
 	state(r, func(s *setup.Setup) *setup.Value[int] { return &s.Replication }, partitionCount, "replication,replication-factor N",
 		"replication factor").libraryDefault(plan.DefaultReplication)
 	state(r, func(s *setup.Setup) *setup.Value[float64] { return &s.Retention }, parseSeconds, "retention TIME",
-		"retention time, such as 7d, which gives the disk space, and must cover --recover")
+		"retention time, such as 7d, which limits an outage and gives the disk space (default: detected)")
 }
 
 // prepare checks the flags, and completes the request from them.

@@ -20,6 +20,8 @@ type Table struct {
 	Verbose bool
 	// Plain makes text output omit the header and the alignment, for use in pipelines.
 	Plain bool
+	// Commands makes text output write the one cell of each row as a shell command, which stays valid on several lines.
+	Commands bool
 	// Indented makes text output indent the first column, whose cells continue its heading or the [Heading] above them.
 	Indented bool
 	// Whole makes HTML output keep all columns together, however wide they are.

@@ -161,6 +161,14 @@ func (t *textWriter) table(table *Table) error {
 			return err == nil
 		})
 	}
+	if table.Commands {
+		lines := []string{EscapeText(table.Title)}
+		for _, row := range table.Rows {
+			lines = append(lines, commandLines(row[0].String(), codeIndent)...)
+		}
+		t.block(lines...)
+		return nil
+	}
 	title := table.Title
 	return table.eachPage(t.verbose, EscapeText, func(columns []column) {
 		alignSigns(columns)

@@ -104,3 +104,23 @@ func (l *TenantLoads) imbalance(quotas []float64, periods ...func() period) floa
 	}
 	return metrics.OverMean(busiest, peak, len(l.setup.Owners))
 }
+
+// Utilisation is like [TenantLoads.Admit] for that one figure.
+func (l *TenantLoads) Utilisation(rates QuotaRates) (highest float64) {
+	quotas := l.byTenant(rates)
+	for _, next := range l.periods {
+		p := next()
+		l.throttle(p, quotas)
+		highest = max(highest, floats.Max(p.utilisations()))
+	}
+	return highest
+}
+
+// Times returns all quotas multiplied by a factor.
+func (q QuotaRates) Times(factor float64) QuotaRates {
+	scaled := QuotaRates{Default: factor * q.Default, Listed: map[string]float64{}}
+	for name, rate := range q.Listed {
+		scaled.Listed[name] = factor * rate
+	}
+	return scaled
+}

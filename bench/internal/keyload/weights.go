@@ -1,6 +1,11 @@
 package keyload
 
-import "slices"
+import (
+	"slices"
+	"sync"
+
+	"gonum.org/v1/gonum/floats"
+)
 
 // This file lets some keys of a sample send more or less than they have. Copied rows would take as much memory as the trace,
 // and would make the chance in a key's counts look like bursts. With weights, a count keeps its relative error.
@@ -103,4 +108,71 @@ func (n *Tenants) KeysOf(tenant int) (keys []int, separate bool) {
 		}
 	}
 	return keys, mixed <= own/NegligibleOneIn
+}
+
+// WeightsFor returns the weight of every key if a tenant sends so many times as much. A key that several tenants use grows only by
+// that tenant's part.
+func (n *Tenants) WeightsFor(tenant int, factor float64) []float64 {
+	weights := make([]float64, n.traffic.Keys)
+	for key := range weights {
+		weights[key] = n.traffic.Weight(key)
+		for _, s := range n.of(key) {
+			if s.Tenant == tenant {
+				weights[key] *= 1 + (factor-1)*s.Share
+			}
+		}
+	}
+	return weights
+}
+
+// Largest returns the tenant with the highest peak, and that peak. The peak is 0 with fewer than two tenants, or for nil tenants.
+func (n *Tenants) Largest() (tenant int, peak float64) {
+	if n == nil || floats.Count(func(peak float64) bool { return peak > 0 }, n.peaks()) < 2 {
+		return 0, 0
+	}
+	return floats.MaxIdx(n.peaks()), floats.Max(n.peaks())
+}
+
+// WithKeyTimes returns the traffic in which one key sends so many times as much, at least 1, and all others keep their rates. It
+// has the same windows and the same large keys, so every routing of t applies to it. Unlike [New] for a weighted sample, it takes
+// no pass over the keys or the rows.
+func (t Traffic) WithKeyTimes(key int, factor float64) *Traffic {
+	grow := func(w *Window) *Window {
+		added, grown := KeyLoad{key, t.LoadOf(key, w).times(Load{Rate: factor - 1})}, *w
+		grown.Sum.add(added.Load, 1)
+		grown.Bursty = slices.Clone(w.Bursty)
+		if i, found := slices.BinarySearchFunc(w.Bursty, key, func(a KeyLoad, key int) int { return a.Key - key }); found {
+			grown.Bursty[i].add(added.Load, 1)
+		} else {
+			grown.Bursty = slices.Insert(grown.Bursty, i, added)
+		}
+		return t.divided(grown)
+	}
+	t.Mean, t.Windows = grow(t.Mean), slices.Clone(t.Windows)
+	for i, w := range t.Windows {
+		t.Windows[i] = grow(w)
+	}
+	growTop := func(top []TopKey) []TopKey {
+		top = slices.Clone(top)
+		if i := slices.IndexFunc(top, func(k TopKey) bool { return k.Key == key }); i >= 0 {
+			top[i] = TopKey{key, factor * top[i].Peak, t.Rates(key)}
+		}
+		return top
+	}
+	t.Top = growTop(t.Top)
+	if !t.hasOtherWindows() {
+		return &t
+	}
+	weights := slices.Repeat([]float64{1}, t.Keys)
+	copy(weights, t.weights)
+	weights[key] *= factor
+	counted, bursts := t.countedTop, t.burstRows
+	t.weights = weights
+	t.countedTop = sync.OnceValue(func() []TopKey { return growTop(counted()) })
+	t.burstRows = sync.OnceValue(func() *burstRows {
+		b := *bursts()
+		b.weights = weights
+		return &b
+	})
+	return &t
 }

@@ -245,3 +245,19 @@ func (t *Traffic) Count(r *Routing, at Span) []float64 {
 	}
 	return amounts
 }
+
+// A Reading says how a trace is used at some rate: slowed down as a sample, counted exactly, or scaled up in wider windows.
+type Reading int
+
+// ReadingAt returns the reading that the traffic would have at so many times its rate. It is 0 for traffic without recorded times.
+func (t *Traffic) ReadingAt(factor float64) Reading {
+	switch speed := factor * t.Speed(); {
+	case !t.RecordedInTime():
+		return 0
+	case speed < 1/NearFactor:
+		return -1
+	case speed > NearFactor:
+		return 1
+	}
+	return 0
+}

@@ -249,3 +249,17 @@ func (n *Sets) Typical(setup Setup, g keyload.Group, s Summary) (best Set, err e
 	}
 	return best, nil
 }
+
+// TypicalFor returns the key set that gives a group its median utilisation under other rates of the same keys, such as those of
+// [keyload.Traffic.WithKeyTimes].
+func (s *Study) TypicalFor(t *keyload.Traffic, g keyload.Group) Set {
+	utilisations, ranking := make([]float64, len(s.routings)), make([]int, len(s.routings))
+	for i, r := range s.routings {
+		setup := keyload.Setup{Routing: r.Routing, Group: g}
+		for _, w := range t.Windows {
+			utilisations[i] = max(utilisations[i], setup.UtilisationIn(w))
+		}
+	}
+	floats.ArgsortStable(utilisations, ranking)
+	return Set{Index: ranking[len(ranking)/2]}
+}

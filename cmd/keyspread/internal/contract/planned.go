@@ -73,12 +73,16 @@ func (k *checker) utilisation() *RuleResult {
 	if k.Routing == nil { // Quotas alone are no routing.
 		a.Routing.Tenants, a.Routing.Others, a.Routing.QuotaBy = saved.Tenants, saved.Others, saved.QuotaBy
 	}
+	if k.scan != nil && k.scan.Retention != nil && k.scan.Retention.Milliseconds > 0 {
+		a.Demand.RetentionSeconds = float64(k.scan.Retention.Milliseconds) / 1000
+	}
 	load, err := a.ApplyUnder(k.conditions(), k.traffic, k.checked)
 	if err != nil {
 		r.Message = fmt.Sprintf("The load of the busiest consumer cannot be calculated: %s.", k.explain(err))
 		return r
 	}
 	k.warn(load.Findings...)
+	k.verdict.Limits = append(k.verdict.Limits, load.Limits...).Sorted()
 	unlucky, isUnlucky := finding.Find(load.Findings, finding.UnluckyAssignment)
 	k.window = load.Window
 	subject := "The busiest consumer"

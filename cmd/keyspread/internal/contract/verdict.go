@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
@@ -33,6 +34,7 @@ type Verdict struct {
 	Keys        int               `json:"keys"`                    // distinct keys that the client hashes
 	Passed      bool              `json:"passed"`                  // every rule passed
 	Rules       []RuleResult      `json:"rules"`
+	Limits      metrics.Limits    `json:"limits,omitempty"` // of the consumers that the utilisation rule has judged
 	Growth      []Growth          `json:"growth"`           // allowed and proposed counts, ascending
 	Clients     []ClientResult    `json:"clients"`          // allowed and proposed other clients
 	Change      *Change           `json:"change,omitempty"` // nil without a baseline
@@ -88,7 +90,7 @@ func (v *Verdict) withdrawIfBlocked() {
 	if !finding.Blocked(v.Findings) {
 		return
 	}
-	v.Passed = false
+	v.Passed, v.Limits = false, nil
 	for i, r := range v.Rules {
 		if r.Passed {
 			v.Rules[i] = RuleResult{

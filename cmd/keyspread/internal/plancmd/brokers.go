@@ -47,10 +47,10 @@ func (o *Request) readCluster(ctx context.Context) (err error) {
 	return nil
 }
 
-// useScan takes the brokers from a scanned topic, and the retention that must outlast an outage, unless flags set them.
+// useScan takes the brokers from a scanned topic, and its retention, unless flags set them.
 func (o *Request) useScan(ctx context.Context, scan *profile.Scan) (err error) {
 	o.decodeHotKeys()
-	if r := scan.Retention; r != nil && r.Milliseconds > 0 && o.Demand().OutageSeconds > 0 && !o.Retention.Stated() {
+	if r := scan.Retention; r != nil && r.Milliseconds > 0 {
 		o.Retention.Offer(float64(r.Milliseconds)/1000, setup.Observed)
 	}
 	if scan.Assignment == nil || o.cluster != nil {

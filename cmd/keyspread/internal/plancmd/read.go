@@ -43,9 +43,6 @@ func (o *Request) read(ctx context.Context) error {
 	}
 	o.demand = o.Demand()
 	o.demand.Cluster, o.demand.OldKey = o.cluster, o.oldKey
-	if o.Retention.Stated() && o.cluster == nil && o.demand.OutageSeconds == 0 {
-		return exit.Usagef("--retention also needs --brokers or --recover; see keyspread plan --help")
-	}
 	return o.Reader.CheckUnused()
 }
 

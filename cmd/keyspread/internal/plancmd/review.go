@@ -94,6 +94,7 @@ func (v review) opening() *document.Document {
 		return d
 	}
 	d.Decision, d.Facts = decision{v.planView}.decide()
+	limits{v.planView}.add(d)
 	schedule{v.planView}.add(d)
 	d.Charts = charts{v.planView}.named(reports.Load)
 	d.Basis = words.Paragraph("The figures are simulated.", d.Basis, "Producers write records to partitions, and consumers are the workers that "+

@@ -16,7 +16,7 @@ type charts struct{ planView }
 
 // evidenceCharts follow the options, in this order. The chart of the tenants has a section of its own.
 var evidenceCharts = []reports.ChartName{
-	reports.Strategies, reports.Partitions, reports.Growth, reports.Timeline, reports.Keys, reports.Churn, reports.Lag,
+	reports.Limits, reports.Strategies, reports.Partitions, reports.Growth, reports.Timeline, reports.Keys, reports.Churn, reports.Lag,
 }
 
 // all returns every chart that applies, with "load" first.

@@ -131,73 +131,42 @@ func (c capacity) roomLeft() string {
 	return fmt.Sprintf("The count leaves room for %.0f%% more traffic %s.", percent, c.when())
 }
 
-// headroom says up to which peak the starting group is within the target, and so when to plan again.
+// headroom says what the table of limits cannot: how far the partitions go with more consumers, and when to plan again.
 func (c capacity) headroom() string {
 	if schedule(c).isDated() {
 		return schedule(c).countLasts()
 	}
-	p, d := c.best.AtStart(), c.Demand
+	p := c.best.AtStart()
 	rate := units.Round(p.Headroom.Rate, 3)
-	reached := fmt.Sprintf("This group reaches %s at %s.", c.target(), c.rate(rate))
-	if p.Written()/d.Utilisation > p.Utilisation/c.limit() { // Unlike DecidedBy, this is about the starting group.
-		reached = fmt.Sprintf("The busiest partition reaches %s of its write limit at %s.", units.FormatLimit(d.Utilisation), c.rate(rate))
-	}
-	if p.DecidedBy == plan.AssignmentLimit {
-		reached = fmt.Sprintf("This group is enough up to %s, above which over %s of the possible assignments overload a consumer.",
-			c.rate(rate), toleratedAssignments())
-	}
-	if p.Remedy() == plan.Overflow {
-		reached = words.Paragraph("The partitioner diverts more as the traffic grows.", reached)
-	}
-	again := "it"
-	if p.DecidedBy == plan.AssignmentLimit {
-		again = c.target()
-	}
-	switch isAbove := rate <= units.Round(min(d.PeakRate, c.Need.Rate), 3); {
-	case p.Choice == plan.Quota:
+	switch isAbove := rate <= units.Round(min(c.Demand.PeakRate, c.Need.Rate), 3); {
+	case p.Choice == plan.Quota || p.Containment != nil:
 		return ""
-	case d.LatencyP99Seconds > 0: // That target can be missed long before the other.
-		return "The headroom for the latency target is unknown. Plan again if the peak rises."
-	case p.Containment != nil:
-		return fmt.Sprintf("The other keys send %s %s, and their consumers reach %s at %s. Plan again before that.",
-			c.roughRate(p.Containment.OtherRate), c.when(), c.target(), c.rate(rate))
+	case c.Demand.LatencyP99Seconds > 0:
+		return "The latency target can be missed long before the limits below. Plan again if the peak rises."
 	case isAbove && p.Headroom.ActRate > 0:
 		return fmt.Sprintf("There is none within %s. Plan again before the peak reaches %s.", c.target(), c.roughRate(p.Headroom.ActRate))
-	case isAbove:
-		return fmt.Sprintf("There is none within %s. Plan again if the peak rises.", c.target())
-	case c.countLastsTo(p) > rate && len(p.HotKeys) > 0: // The table is for one group and one rate.
-		return words.Paragraph(reached, fmt.Sprintf("Plan again before that. With more consumers and a new plan, the %d partitions handle %s.",
-			p.Partitions, c.rate(c.countLastsTo(p))))
-	case c.countLastsTo(p) > rate:
-		return words.Paragraph(reached, fmt.Sprintf("With more consumers, the %d partitions reach %s at %s. Plan again before that rate.",
-			p.Partitions, again, c.rate(c.countLastsTo(p))))
+	case isAbove || c.countLastsTo(p) <= rate:
+		return ""
+	case len(p.HotKeys) > 0: // The table is for one group and one rate.
+		return fmt.Sprintf("With more consumers and a new plan, the %d partitions handle %s.", p.Partitions, c.rate(c.countLastsTo(p)))
 	}
-	return words.Paragraph(reached, "Plan again before that.")
+	return fmt.Sprintf("With more consumers, the %d partitions are enough up to %s.", p.Partitions, c.rate(c.countLastsTo(p)))
 }
 
 // countLastsTo rounds [plan.Advice.CountLastsTo].
 func (c capacity) countLastsTo(p *plan.Proposal) float64 { return units.Round(c.CountLastsTo(p), 3) }
 
-// largestKey says how much the largest key needs, and how wrong a guess of its size may be.
+// largestKey says how much the largest key needs. It is empty unless that key is hot.
 func (c capacity) largestKey() string {
-	var size, margin string
-	if k := c.LargestKey; k != nil {
-		format := "%s sends %s of the traffic, which needs %s of one %s %s."
-		if c.Window != nil {
-			format = "%s sends %s of the traffic when it is busiest, which needs %s of one %s %s."
-		}
-		size = fmt.Sprintf(format, wording.Capitalise(keyNames(*k)),
-			shareOfKey(k.Share), c.utilisation(k.Rate/c.Demand.ConsumerRate), c.worker(), c.when())
+	k := c.LargestKey
+	if k == nil {
+		return ""
 	}
-	switch m := c.KeyMargin; {
-	case m == nil:
-	case c.Demand.LatencyP99Seconds == 0 && roundDown(m.Limit) > units.Round(m.Assumed, 2):
-		margin = fmt.Sprintf("The plan stays within the target %s, unless one key sends over %s of the traffic.",
-			c.when(), shareAtMost(m.Limit))
-	case roundDown(m.Overload) > units.Round(m.Assumed, 2):
-		margin = fmt.Sprintf("A key with over %s of the traffic would overload a consumer %s.", shareAtMost(m.Overload), c.when())
+	format := "%s sends %s of the traffic, which needs %s of one %s %s."
+	if c.Window != nil {
+		format = "%s sends %s of the traffic when it is busiest, which needs %s of one %s %s."
 	}
-	return words.Paragraph(size, margin)
+	return fmt.Sprintf(format, wording.Capitalise(keyNames(*k)), shareOfKey(k.Share), c.utilisation(k.Rate/c.Demand.ConsumerRate), c.worker(), c.when())
 }
 
 // withoutThreads returns the sentences that say which plan could replace the thread pool in the plan for a new topic, or the

@@ -20,7 +20,20 @@ import (
 // facts are the labelled paragraphs that follow the answer, in the terminal and in a review alike.
 type facts struct{ planView }
 
+// list leaves out the facts that change no decision.
 func (f facts) list() []document.Fact {
+	return slices.DeleteFunc(f.all(), func(fact document.Fact) bool {
+		switch fact.Label {
+		case "Latency":
+			return f.Demand.LatencyP99Seconds == 0
+		case "Headroom": // The reason for the count already says how far that goes.
+			return capacity(f).whyCount() != "" && f.Demand.LatencyP99Seconds == 0 && !schedule(f).lacksAnything()
+		}
+		return false
+	})
+}
+
+func (f facts) all() []document.Fact {
 	v := f.planView
 	list := []document.Fact{
 		{Label: "Measured", Text: groups{v}.verdicts()},
@@ -138,12 +151,8 @@ func (f facts) load() string {
 	switch down := p.UtilisationOneDown; {
 	case down == nil:
 		return words.Paragraph(fmt.Sprintf("The only consumer runs at %s of its capacity %s. Nothing is processed while it is down.", load, when), f.writes(p))
-	case document.ToneOf(*down, f.limit()) == document.Overloaded:
+	case document.ToneOf(*down, f.limit()) == document.Overloaded: // Every deployment does that, so the table of limits is not enough.
 		oneDown = fmt.Sprintf("While one consumer is down, the busiest is overloaded at %s, and its lag grows.", f.utilisation(*down))
-	case document.ToneOf(*down, f.limit()) == document.AtRisk:
-		oneDown = fmt.Sprintf("While one consumer is down, the busiest runs at %s, and still keeps up.", f.utilisation(*down))
-	default:
-		oneDown = fmt.Sprintf("While one consumer is down, the busiest runs at %s.", f.utilisation(*down))
 	}
 	varies := variation(f).of(p.Variation)
 	if f.Today != nil && p.Partitions == f.Today.Partitions && p.Consumers == f.Today.Consumers {

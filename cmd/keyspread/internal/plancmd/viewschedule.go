@@ -211,3 +211,8 @@ func (s schedule) step(p *plan.Proposal) string {
 func groupAt(st plan.Stage) string {
 	return groupOf(&plan.Proposal{Consumers: st.Consumers, Threads: st.Threads})
 }
+
+// lacksAnything reports whether the plan is beyond its limits before the horizon.
+func (s schedule) lacksAnything() bool {
+	return slices.ContainsFunc(s.best.Schedule, func(st plan.Stage) bool { return st.Lacks != "" })
+}

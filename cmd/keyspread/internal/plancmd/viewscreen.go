@@ -36,6 +36,7 @@ func Screen(s *PlanScreen) *document.Document {
 		d.Procedure = r.procedure()
 	}
 	if s.Verbose {
+		d.Facts = facts{v}.all()
 		details{v}.add(d)
 	} else if s.WithSteps && v.best.Feasible {
 		details{v}.addRouting(d, false)
@@ -57,6 +58,7 @@ func (v planView) screen() *document.Document {
 	}
 	d.Summary = answer{v}.sentences()
 	d.Facts = facts{v}.list()
+	limits{v}.add(d)
 	schedule{v}.add(d)
 	options{v}.add(d)
 	d.Notes = append(d.Notes, rollout{v}.remarks()...)

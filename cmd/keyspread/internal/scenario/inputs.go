@@ -33,6 +33,7 @@ func (s *Scenario) UseKeys(keys *keytable.Table) {
 	}
 	w.Users, w.Tenants, w.Groups, w.Sessions = nil, nil, nil, nil
 	w.TopKey, w.TopTenant, w.Coverage = 0, 0, 0
+	w.TopKeyRate, w.TopTenantRate = nil, nil
 	w.Others, w.Key, w.Order = "", "", ""
 	w.Profile = cmp.Or(w.Profile, "keys")
 	s.recorded = &recording{w.Profile, &traffic.Traffic{Keys: keys}}

@@ -3,7 +3,6 @@ package scenario
 import (
 	"cmp"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -103,31 +102,6 @@ func (s *Scenario) setDefaults() {
 		s.Workload.Arrivals.Choose("poisson")
 	}
 	s.Workload.Key = cmp.Or(s.Workload.Key, traffic.ByUser)
-}
-
-// rescaleLargest applies workload.topKey and workload.topTenant to recorded keys. Generated ones get their shares as they are made.
-func (s *Scenario) rescaleLargest() *finding.FieldError {
-	w := s.Workload
-	if w.Users != nil || w.TopKey == 0 && (w.TopTenant == 0 || w.Tenants != nil) {
-		return nil
-	}
-	rescaled := map[int]*bench.Experiment{}
-	for _, n := range s.Topic.Partitions {
-		e, err := s.experiment(n), error(nil)
-		if w.TopTenant > 0 && w.Tenants == nil {
-			if e, err = e.WithLargestTenant(float64(w.TopTenant)); err != nil {
-				return finding.Invalid("workload.topTenant", "use another share, or an input with tenants", "%v", err)
-			}
-		}
-		if w.TopKey > 0 {
-			if e, err = e.WithLargestKey(float64(w.TopKey)); err != nil {
-				return finding.Invalid("workload.topKey", "use another share", "%v", err)
-			}
-		}
-		rescaled[n] = e
-	}
-	s.rescaled = rescaled
-	return nil
 }
 
 // markTenants gives the listed tenants their kind, so that they get the same pseudonyms as in results.

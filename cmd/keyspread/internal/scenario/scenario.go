@@ -85,29 +85,31 @@ func (Seed) IsZero() bool { return false }
 
 // A Workload describes the traffic of a [Scenario]. See [traffic.Traffic] for details.
 type Workload struct {
-	Duration  units.Duration    `json:"duration,omitempty" positive:"true" jsonschema:"example=10m" help:"Length of the run. With replay, defaults to the length of the trace."`
-	Rate      config.RecordRate `json:"rate,omitempty" positive:"true" jsonschema:"example=50000/s" help:"Mean record rate, excluding hot keys. Not allowed with replay."`
-	Arrivals  *Arrivals         `json:"arrivals,omitempty" help:"Arrival process. Default poisson."`
-	Keys      int               `json:"keys,omitempty" unit:"count" jsonschema:"minimum=1,maximum=20000000,example=1000000" help:"Number of generated users, such as 5M. Short for users: {count: N}."`
-	TopKey    config.Share      `json:"topKey,omitempty" positive:"true" jsonschema:"maximum=1,example=0.003" help:"Share of the records that the most active user has, such as 0.3%. Replaces the users' distribution. In a profile or a trace, the largest key is scaled to it."`
-	Users     *Population       `json:"users,omitempty" help:"Generated users; user-0 is the most active."`
-	Profile   string            `json:"profile,omitempty" help:"Key list or profile file to use instead of users."`
-	Coverage  config.Share      `json:"coverage,omitempty" positive:"true" jsonschema:"maximum=1,example=0.3" help:"Share of the traffic that the keys in profile have, if it lists only the largest. Default: what the file shows, or 100%."`
-	Replay    *ReplaySpec       `json:"replay,omitempty" help:"Trace to replay instead of users."`
-	Tenants   *Population       `json:"tenants,omitempty" help:"Tenants, or their number. The distribution sets each tenant's share of the users."`
-	TopTenant config.Share      `json:"topTenant,omitempty" positive:"true" jsonschema:"maximum=1,example=0.2" help:"Share of the records that the largest tenant has, such as 20%. Replaces the tenants' distribution. In a profile or a trace, the largest tenant is scaled to it."`
-	Others    Others            `json:"others,omitempty" help:"The users after topKey, and the tenants after topTenant. Default zipf."`
-	Groups    *Groups           `json:"groups,omitempty" help:"Another grouping of users, such as country."`
-	Key       string            `json:"key,omitempty" help:"The record key: user, session, tenant, group, or a template in quotes such as '{tenant}:{user%8}'. Default user, or tenant if the workload has only tenants."`
-	Order     string            `json:"order,omitempty" help:"Whose records must stay in order: key, a field or a template. Default the key without random and time parts, or user with session keys."`
-	Sessions  *Sessions         `json:"sessions,omitempty" help:"Session length. Applies only if the key or the order has the session."`
-	Hot       []HotKeySpec      `json:"hot,omitempty" help:"Extra traffic for individual keys."`
-	Trends    *Trends           `json:"trends,omitempty" help:"A series of new hot keys, trend-0, trend-1 and so on, which appear, peak and fade."`
-	Producers int               `json:"producers,omitempty" jsonschema:"minimum=1,maximum=1048576,example=5" help:"Number of independent producers. Each record has a random one, and each producer sees added partitions at its own moment. Default 1, which also stands for keys that each have one sender; 5 for overflow."`
-	Sizes     *Sizes            `json:"sizes,omitempty" help:"Record sizes, if the trace or profile has none."`
-	NullShare config.Share      `json:"nullShare,omitempty" jsonschema:"minimum=0,maximum=1,example=0.1" help:"Share of records without a key."`
-	Warmup    units.Duration    `json:"warmup,omitempty" help:"Initial period to exclude from the latency and the consumers' loads."`
-	Peak      units.Duration    `json:"peak,omitempty" positive:"true" jsonschema:"example=1m" help:"Window over which a consumer's load is averaged, in whole seconds. Default: 1m, or the length of the shortest burst that the workload describes."`
+	Duration      units.Duration    `json:"duration,omitempty" positive:"true" jsonschema:"example=10m" help:"Length of the run. With replay, defaults to the length of the trace."`
+	Rate          config.RecordRate `json:"rate,omitempty" positive:"true" jsonschema:"example=50000/s" help:"Mean record rate, excluding hot keys. Not allowed with replay."`
+	Arrivals      *Arrivals         `json:"arrivals,omitempty" help:"Arrival process. Default poisson."`
+	Keys          int               `json:"keys,omitempty" unit:"count" jsonschema:"minimum=1,maximum=20000000,example=1000000" help:"Number of generated users, such as 5M. Short for users: {count: N}."`
+	TopKey        config.Share      `json:"topKey,omitempty" positive:"true" jsonschema:"maximum=1,example=0.003" help:"Share of the records that the most active user has, such as 0.3%. Replaces the users' distribution. In a profile or a trace, the largest key is scaled to it."`
+	Users         *Population       `json:"users,omitempty" help:"Generated users; user-0 is the most active."`
+	Profile       string            `json:"profile,omitempty" help:"Key list or profile file to use instead of users."`
+	Coverage      config.Share      `json:"coverage,omitempty" positive:"true" jsonschema:"maximum=1,example=0.3" help:"Share of the traffic that the keys in profile have, if it lists only the largest. Default: what the file shows, or 100%."`
+	Replay        *ReplaySpec       `json:"replay,omitempty" help:"Trace to replay instead of users."`
+	Tenants       *Population       `json:"tenants,omitempty" help:"Tenants, or their number. The distribution sets each tenant's share of the users."`
+	TopTenant     config.Share      `json:"topTenant,omitempty" positive:"true" jsonschema:"maximum=1,example=0.2" help:"Share of the records that the largest tenant has, such as 20%. Replaces the tenants' distribution. In a profile or a trace, the largest tenant is scaled to it."`
+	TopKeyRate    *units.Rate       `json:"topKeyRate,omitempty" positive:"true" jsonschema:"example=500/s" help:"Peak rate to which the largest key grows. Unlike with topKey, all other keys keep their rates."`
+	TopTenantRate *units.Rate       `json:"topTenantRate,omitempty" positive:"true" jsonschema:"example=500/s" help:"The same for the largest tenant, all of whose keys grow alike."`
+	Others        Others            `json:"others,omitempty" help:"The users after topKey, and the tenants after topTenant. Default zipf."`
+	Groups        *Groups           `json:"groups,omitempty" help:"Another grouping of users, such as country."`
+	Key           string            `json:"key,omitempty" help:"The record key: user, session, tenant, group, or a template in quotes such as '{tenant}:{user%8}'. Default user, or tenant if the workload has only tenants."`
+	Order         string            `json:"order,omitempty" help:"Whose records must stay in order: key, a field or a template. Default the key without random and time parts, or user with session keys."`
+	Sessions      *Sessions         `json:"sessions,omitempty" help:"Session length. Applies only if the key or the order has the session."`
+	Hot           []HotKeySpec      `json:"hot,omitempty" help:"Extra traffic for individual keys."`
+	Trends        *Trends           `json:"trends,omitempty" help:"A series of new hot keys, trend-0, trend-1 and so on, which appear, peak and fade."`
+	Producers     int               `json:"producers,omitempty" jsonschema:"minimum=1,maximum=1048576,example=5" help:"Number of independent producers. Each record has a random one, and each producer sees added partitions at its own moment. Default 1, which also stands for keys that each have one sender; 5 for overflow."`
+	Sizes         *Sizes            `json:"sizes,omitempty" help:"Record sizes, if the trace or profile has none."`
+	NullShare     config.Share      `json:"nullShare,omitempty" jsonschema:"minimum=0,maximum=1,example=0.1" help:"Share of records without a key."`
+	Warmup        units.Duration    `json:"warmup,omitempty" help:"Initial period to exclude from the latency and the consumers' loads."`
+	Peak          units.Duration    `json:"peak,omitempty" positive:"true" jsonschema:"example=1m" help:"Window over which a consumer's load is averaged, in whole seconds. Default: 1m, or the length of the shortest burst that the workload describes."`
 }
 
 // IsRecorded reports whether the keys come from a profile or a trace, and are not generated.

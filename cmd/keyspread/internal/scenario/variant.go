@@ -142,6 +142,7 @@ var headings = map[string]string{
 	"keys": "Keys", "users": "Users", "workload.users.count": "Users", "records": "Records", "zipf": "Zipf exponent",
 	"tenants": "Tenants", "workload.tenants.count": "Tenants",
 	"top-key": "Largest key", "workload.topKey": "Largest key", "top-tenant": "Largest tenant", "workload.topTenant": "Largest tenant",
+	"workload.topKeyRate": "Largest key", "workload.topTenantRate": "Largest tenant",
 	"others": "The others", "workload.others": "The others",
 	"rate": "Topic rate", "workload.rate": "Base rate", "peak-factor": "Peak factor", "peak-window": "Peak window",
 	"consumer-rate": "Consumer rate", "consumers.service.rate": "Consumer rate", "processing-time": "Processing time",

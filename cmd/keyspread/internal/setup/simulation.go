@@ -195,6 +195,11 @@ func (s *Setup) ofPlan(ctx context.Context) (*scenario.Scenario, error) {
 	if t != nil && t.Origin.HasGeneratedKeys() && e.Traffic.Keys != nil && e.Traffic.Origin == nil {
 		e.Traffic.Origin = t.Origin
 		e.KeysRenamed = s.Purpose != Verifying && (len(s.Partitions.V) == 1 || s.Plan.Routing != nil)
+		// Names that are typical for the plan are not typical once one key or tenant has grown. Only a table or quotas need them.
+		grows := slices.ContainsFunc([]string{"workload.topKeyRate", "workload.topTenantRate"}, s.Edits.Overrides)
+		if best := now.Advice.Plans[0]; grows && s.Plan.Routing == nil && best.Quotas == nil {
+			e.KeysRenamed = false
+		}
 	}
 	if target := now.Advice.ConsumerTarget(); target != metrics.UtilisationLimit {
 		e.Target = target

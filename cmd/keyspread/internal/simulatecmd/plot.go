@@ -35,7 +35,8 @@ type Plots struct {
 	Implied []scenario.Setting // the flags that have only the first value of their sweep
 	Asked   []reports.ChartName
 
-	Plan           *SavedPlan      // nil unless the input is a plan
+	Plan           *SavedPlan // nil unless the input is a plan
+	Limits         *Limits
 	Counts         []*bench.Result // for several partition counts
 	Salts          []*bench.Result // for several numbers of salts
 	Skew           *Skew
@@ -99,7 +100,7 @@ func (o *Plotting) Run(ctx context.Context) (*Plots, error) {
 		return p.Plots, nil
 	}
 	p.Unchanged = p.base.Changes == nil
-	steps := []func(context.Context) error{p.addPlan, p.addTimeline, p.addResizes}
+	steps := []func(context.Context) error{p.addPlan, p.addLimits, p.addTimeline, p.addResizes}
 	if p.Unchanged {
 		steps = append(steps, p.addCounts, p.addGrowth, p.addSalts, p.addSkew, p.addSurge)
 	}

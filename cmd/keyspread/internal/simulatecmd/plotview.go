@@ -50,7 +50,8 @@ func NewGallery(flags remedy.Flags, p *Plots) *Gallery {
 	}
 	for _, name := range names {
 		chart := v.chart(name)
-		usual := name != reports.Sweep && name != reports.Migration // Few inputs have these two, so nobody misses them.
+		// Few inputs have these charts, so nobody misses them.
+		usual := name != reports.Sweep && name != reports.Migration && (name != reports.Limits || p.Plan != nil)
 		switch {
 		case chart != nil:
 			g.Charts = append(g.Charts, chart)
@@ -107,6 +108,8 @@ func (v plotView) chart(name reports.ChartName) *document.Chart {
 		return v.ofPlan(name)
 	case name == reports.Partitions && p.Counts != nil:
 		return v.partitions()
+	case name == reports.Limits:
+		return v.limits()
 	case name == reports.Salts:
 		return v.salts()
 	case name == reports.Skew:
@@ -318,6 +321,7 @@ func (v plotView) whyNot(name reports.ChartName) string {
 
 var usualReasons = map[reports.ChartName]string{
 	reports.Strategies: "Only one strategy was simulated. Name several, as in --strategy key-hash,salted.",
+	reports.Limits:     "It needs a saved plan, without --set. Make one with keyspread plan -o plan.json.",
 	reports.Partitions: "The strategy fits no other partition count. Add --strategy key-hash.",
 	reports.Salts:      "No key is hot, so there is nothing to salt. It needs an input such as users=5000,top-key=25%.",
 	reports.Skew:       "The largest key of this traffic cannot be scaled. It needs an input such as users=5000,top-key=25%.",

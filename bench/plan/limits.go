@@ -1,0 +1,225 @@
+package plan
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/internal/breaking"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/internal/keysets"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// This file tells package breaking what a changed world does to the load of a plan. It needs only the model.
+
+// A strain is a situation whose world can be changed in one way at a time.
+type strain struct {
+	*situation
+	plan *Proposal
+
+	named   *situation // see withNames
+	key     int
+	tenants *keyload.Tenants // nil without any
+	tenant  int
+	reread  map[keyload.Reading]model // see atRate
+
+	latest        breaking.Change // Both bottlenecks need the same changed situation, which can take a pass over the keys.
+	latestChanged *situation
+}
+
+// limits returns what would have to happen for a situation to fail, if it runs the given plan.
+func (s *situation) limits(plan *Proposal) (metrics.Limits, error) {
+	d, a := s.demand, s.alloc
+	st := &strain{situation: s, plan: plan, named: s.withNames(), reread: map[keyload.Reading]model{}}
+	subject := breaking.Subject{
+		Rate: d.designRate(), Bytes: d.By == placement.Bytes,
+		Consumers: s.consumers, Threads: a.threadsEach(), ThreadRate: d.ConsumerRate, PerThread: d.PerThread,
+		Erratic: !s.dependsOnKeySet(a) && d.rule().Guaranteed() && !a.keyless && !a.shared,
+		Target:  d.consumerTarget(), StatesLimit: d.PartitionRate.PerSecond > 0,
+		Open: d.leavesOpen(a) && a.quotas == nil && plan.Containment == nil && !plan.LetsBurstsWait(),
+		Load: st.load,
+	}
+	if !math.IsInf(d.writeRate(), 1) && plan.Containment == nil {
+		subject.WriteTarget = d.Utilisation
+	}
+	if !d.Compacted {
+		subject.RetentionSeconds = d.RetentionSeconds
+	}
+	if plan.Containment == nil { // Otherwise the largest key is past every limit, and the plan says so.
+		subject.Key, subject.Tenant = st.largestKey(), st.largestTenant()
+	}
+	return subject.Limits()
+}
+
+// withNames returns a situation in which generated keys keep the names of its simulation, if its table or its quotas were made
+// for those. Any other situation stays as it is, and has the median over the key sets.
+func (s *situation) withNames() *situation {
+	a := s.alloc
+	if a.keySet == nil || a.fitting == nil && a.quotas == nil {
+		return s
+	}
+	a = s.forSimulation(a)
+	fixed, partitionsOf := make([][]int, s.Keys), a.router(s.Digests)
+	for key := range fixed {
+		fixed[key] = partitionsOf(key)
+	}
+	a.fixed, a.keySet, a.fitting = fixed, nil, nil
+	named := *s.Traffic
+	named.Origin = nil
+	return &situation{model: s.withRates(&named), alloc: a, consumers: s.consumers}
+}
+
+// withRates returns a model for other rates of the same keys, in the same windows. It shares the routings and the assignments.
+func (m model) withRates(t *keyload.Traffic) model {
+	known := m.assignments
+	m = m.withEstimate(&estimate{Traffic: t, keySets: m.keySets, hashings: m.hashings, inBytes: m.inBytes}, *m.demand)
+	m.assignments.formed, m.assignments.samples = known.formed, known.samples
+	return m
+}
+
+func (st *strain) largestKey() (s breaking.Sender) {
+	if st.alloc.keyless || st.client.IgnoresKey() {
+		return s
+	}
+	st.key, s.Rate = st.Largest()
+	if s.Rate > 0 && st.key != st.Null && st.Routable(st.key) && !st.isGenerated(st.key) {
+		s.Name = st.Table.Name(st.key, st.Encoding)
+	}
+	return s
+}
+
+func (st *strain) largestTenant() (s breaking.Sender) {
+	st.tenants = st.named.Tenants()
+	if st.tenant, s.Rate = st.tenants.Largest(); s.Rate == 0 {
+		return s
+	}
+	name := st.tenants.Names[st.tenant]
+	if q := st.alloc.quotas; q != nil {
+		s.Quota = cmp.Or(q.Listed[name], q.Default)
+	}
+	if st.Origin == nil {
+		s.Name = partition.TenantName(name)
+	}
+	return s
+}
+
+// load is [breaking.Subject.Load].
+func (st *strain) load(c breaking.Change, b metrics.Bottleneck) (_ float64, err error) {
+	if st.latestChanged == nil || c != st.latest {
+		if st.latestChanged, err = st.changed(c); err != nil {
+			return 0, err
+		}
+		st.latest = c
+	}
+	s := st.latestChanged
+	m, a := with(s.model, func(d *Demand) { d.ConsumerRate *= s.capacityShare() }), s.alloc
+	// Pools are planned for all of their traffic, but a quota still ends the growth of a tenant.
+	isThrottled := a.quotas != nil && (c != breaking.Change{} && c.What != metrics.TimeGrows && c.Lost == 0 || st.plan.Quotas.HeldBack() != nil)
+	switch {
+	case isThrottled && b == metrics.BusiestPartition:
+		return slices.Max(limiter{m}.throttle(a).written) / m.demand.writeRate(), nil
+	case isThrottled:
+		return m.Tenants().Under(m.simulatedSetup(a), nil).Utilisation(*a.quotas), nil
+	case b == metrics.BusiestPartition:
+		return m.writeUtilisation(a), nil
+	case b == metrics.UnluckyAssignment:
+		return m.utilisationOf(a, m.unluckyConsumer(a), 0), nil
+	case st.plan.Containment != nil:
+		return m.utilisationBeside(a, st.plan.Containment.partitions()), nil
+	case st.plan.LetsBurstsWait():
+		return m.Balance(m.routing(a), m.group(a)).MeanUtilisation, nil
+	}
+	return m.utilisation(a), nil
+}
+
+// utilisationBeside is like utilisation for the consumers that read more than the contained partitions.
+func (m model) utilisationBeside(a allocation, contained []int) (highest float64) {
+	loads := m.consumerLoads(a)
+	for p, consumer := range m.owners(a) {
+		if !slices.Contains(contained, p) {
+			highest = max(highest, loads[consumer])
+		}
+	}
+	return highest
+}
+
+func (st *strain) changed(c breaking.Change) (*situation, error) {
+	s := *st.situation
+	switch c.What {
+	case metrics.RateGrows:
+		return st.atRate(c.Factor)
+	case metrics.TimeGrows:
+		s.model = with(s.model, func(d *Demand) { d.ConsumerRate /= c.Factor })
+	case metrics.ConsumersLost:
+		s.alloc.spare = false
+		return s.withGroup(s.consumers-c.Lost, s.alloc.threadsEach()), nil
+	case metrics.KeyGrows:
+		return st.named.withKeyTimes(st.key, c.Factor), nil
+	case metrics.TenantGrows:
+		return st.named.weighted(st.tenants.WeightsFor(st.tenant, c.Factor)), nil
+	}
+	return &s, nil
+}
+
+// atRate returns the situation if all keys send so many times as much.
+func (st *strain) atRate(factor float64) (*situation, error) {
+	s := *st.situation
+	rate := factor * s.demand.designRate()
+	// Far from its own rate, a trace counts as a sample. A plan or a check at that rate would read it so, and must agree.
+	if reading := s.ReadingAt(factor); reading != s.ReadingAt(1) {
+		if _, known := st.reread[reading]; !known {
+			d := *s.demand
+			d.PeakRate, d.GrowthPerYear, d.Base = rate, 0, nil
+			m, err := newModel(keyload.AsStated, s.Counted, partition.Topic{Client: s.client, Encoding: s.Encoding}, d)
+			if err != nil {
+				return nil, err
+			}
+			st.reread[reading] = m
+		}
+		s.model = st.reread[reading]
+	}
+	// More traffic is the same as less capacity, and as lower budgets and quotas.
+	growth := rate / s.demand.designRate()
+	s.model = with(s.model, func(d *Demand) { d.slowDown(growth) })
+	if s.alloc.overflow != nil {
+		s.alloc = s.alloc.afterGrowth(growth)
+	}
+	if s.alloc.quotas != nil {
+		s.alloc.quotas = new(s.alloc.quotas.Times(1 / growth))
+	}
+	return &s, nil
+}
+
+// withKeyTimes returns the situation if one key sends so many times as much.
+func (s situation) withKeyTimes(key int, factor float64) *situation {
+	before, a := s.model, s.alloc
+	grown := s.WithKeyTimes(key, factor)
+	grown.Whole = grown.Whole && a.overflow == nil // The real router would get the records as they were recorded.
+	s.model = s.withRates(grown)
+	if w := before.inBytes; w != nil {
+		s.inBytes = &estimate{Traffic: w.WithKeyTimes(key, factor), keySets: w.keySets, hashings: w.hashings}
+	}
+	if a.keySet == nil {
+		return &s
+	}
+	// As a key grows, its neighbours matter more, so another key set becomes the median.
+	median := func(g keyload.Group) allocation {
+		return before.underKeySet(a, before.study(a, keysets.Most).TypicalFor(grown, g))
+	}
+	s.alloc = median(before.rankedBy(a))
+	s.alloc.keySet.byPartition = func() allocation { return median(keyload.EachAlone(a.partitions)) }
+	return &s
+}
+
+// weighted returns the situation if the load of each key is multiplied by its weight.
+func (s situation) weighted(weights []float64) *situation {
+	sample, d := s.Weighted(weights), *s.demand
+	sample.Whole = sample.Whole && s.alloc.overflow == nil // See withKeyTimes.
+	d.PeakRate *= sample.Peak() / s.Peak()
+	s.model = s.forSample(sample, d)
+	s.alloc = s.typical(s.alloc)
+	return &s
+}
