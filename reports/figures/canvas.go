@@ -27,15 +27,17 @@ var errNoData = errors.New("the chart has no data")
 // corner, so the Y of all content is negative. On a slide, the content should end at Min.Y.
 type canvas struct {
 	draw.Canvas
-	svg     *svgCanvas // nil for other formats, which have no hover regions and only the glyphs of our font
-	slide   bool
-	escaped *bool // is set once a character that the font lacks has been replaced; the parts of a canvas share it
+	svg   *svgCanvas // nil for other formats, which have no hover regions and only the glyphs of our font
+	slide bool
+
+	standIns *StandIns // for those other formats
+	labels   *[]string // the stand-ins that the chart has used; the parts of a canvas share the list
 }
 
 // draw draws the chart downwards from the origin of target, and returns its height.
 func (c *canvas) draw(target vg.Canvas, chart *document.Chart, width vg.Length) (height vg.Length, err error) {
 	const slack = 1e-6 // for rounding errors
-	c.Canvas.Canvas, c.escaped = target, new(bool)
+	c.Canvas.Canvas, c.labels = target, new([]string)
 	c.slide = math.Abs(float64(width-slideWidth)) < slack
 	margin := vg.Point{X: 12, Y: 12}
 	if c.slide {

@@ -25,11 +25,12 @@ func Check(chart *document.Chart) error {
 	if err := checkSlide(asSVG, height, c.title(chart.Title)); err != nil {
 		return fmt.Errorf("chart %s: %w", chart.Name, err)
 	}
-	asPNG, height, err := record(chart)
+	c.standIns = alone()
+	asPNG, height, err := c.standIns.record(chart)
 	if err != nil {
 		return err
 	}
-	c.svg = nil // The title now has the escapes of a PNG.
+	c.svg = nil // The title now has the labels of a PNG.
 	if err := checkSlide(asPNG, height, c.title(chart.Title)); err != nil {
 		return fmt.Errorf("chart %s, as PNG or PDF: %w", chart.Name, err)
 	}

@@ -34,17 +34,23 @@ const (
 
 // Render draws a chart as a 16:9 slide in SVG, PNG or PDF. The slide has 960 × 540 points, and a PNG has twice as many
 // pixels each way. Only a chart with more rows or panels than a slide can hold is taller.
-// PNG and PDF have Latin, Greek and Cyrillic letters, and write other characters as escapes.
+// PNG and PDF have Latin, Greek and Cyrillic letters, and put a label such as [A] in place of other names. To learn
+// which name has which label, draw with [NewStandIns].
 //
 // Render returns an error if the chart is empty or has a value that its axes cannot show.
 func Render(chart *document.Chart, format document.Format) ([]byte, error) {
+	return alone().Render(chart, format)
+}
+
+// Render is like the function [Render], with the labels of s.
+func (s *StandIns) Render(chart *document.Chart, format document.Format) ([]byte, error) {
 	switch format {
 	case document.SVG:
 		return Inline(chart, slideWidth)
 	case document.PNG:
-		return renderPNG(chart)
+		return s.renderPNG(chart)
 	case document.PDF:
-		return Slides(chart)
+		return s.Slides(chart)
 	}
 	return nil, fmt.Errorf("unknown figure format %q; use svg, png or pdf", format)
 }
@@ -85,13 +91,16 @@ func zoomAt(width int) vg.Length {
 
 // Slides draws one PDF with a 16:9 page for each chart. A taller chart is reduced to fit its page. The text is drawn as
 // outlines, and cannot be selected. Slides fails if there is no chart, and in the same cases as [Render].
-func Slides(charts ...*document.Chart) ([]byte, error) {
+func Slides(charts ...*document.Chart) ([]byte, error) { return alone().Slides(charts...) }
+
+// Slides is like the function [Slides], with the labels of s.
+func (s *StandIns) Slides(charts ...*document.Chart) ([]byte, error) {
 	if len(charts) == 0 {
 		return nil, errNoData
 	}
 	pdf := vgpdf.New(slideWidth, slideHeight)
 	for i, chart := range charts {
-		drawing, height, err := record(chart)
+		drawing, height, err := s.record(chart)
 		if err != nil {
 			return nil, err
 		}
@@ -122,8 +131,8 @@ func (c pdfCanvas) SetColor(colour color.Color) {
 
 var pdfDate = regexp.MustCompile(`Date \(D:[0-9]{14}\)`)
 
-func renderPNG(chart *document.Chart) ([]byte, error) {
-	drawing, height, err := record(chart)
+func (s *StandIns) renderPNG(chart *document.Chart) ([]byte, error) {
+	drawing, height, err := s.record(chart)
 	if err != nil {
 		return nil, err
 	}
@@ -138,15 +147,14 @@ func renderPNG(chart *document.Chart) ([]byte, error) {
 }
 
 // record draws a slide for PNG or PDF, which need the height in advance.
-func record(chart *document.Chart) (drawing *recorder.Canvas, height vg.Length, err error) {
-	var c canvas
+func (s *StandIns) record(chart *document.Chart) (drawing *recorder.Canvas, height vg.Length, err error) {
+	c := canvas{standIns: s}
 	drawing = new(recorder.Canvas)
-	if height, err = c.draw(drawing, chart, slideWidth); err != nil || !*c.escaped {
+	if height, err = c.draw(drawing, chart, slideWidth); err != nil || *c.labels == nil {
 		return drawing, height, err
 	}
-	const note = `Characters that this font lacks are written as \u and their code. An SVG shows them.`
 	explained := *chart
-	explained.Notes = append(slices.Clip(chart.Notes), note)
+	explained.Notes = append(slices.Clip(chart.Notes), s.note(*c.labels))
 	drawing.Reset()
 	height, err = c.draw(drawing, &explained, slideWidth)
 	return drawing, height, err

@@ -3,7 +3,6 @@ package figures
 import (
 	"math"
 	"regexp"
-	"strconv"
 	"strings"
 	"unicode"
 
@@ -17,31 +16,14 @@ import (
 	"github.com/keyspread/keyspread/reports/document"
 )
 
-// escape replaces control characters with escapes. Outside SVG, it also replaces the characters that the font lacks.
-// A font for all scripts would be a very large dependency.
+// escape replaces control characters with escapes. Outside SVG, it also puts labels in place of the names that the font lacks.
 func (c *canvas) escape(text string) string {
-	text = document.EscapeText(text)
-	if c.svg != nil {
-		return text
+	if c.svg == nil {
+		var labels []string
+		text, labels = c.standIns.replace(text)
+		*c.labels = append(*c.labels, labels...)
 	}
-	*c.escaped = *c.escaped || strings.ContainsFunc(text, missing)
-	var b strings.Builder
-	for text != "" {
-		rest := strings.TrimLeftFunc(text, drawable)
-		b.WriteString(text[:len(text)-len(rest)])
-		text = strings.TrimLeftFunc(rest, missing)
-		b.WriteString(escapeWord([]rune(rest[:len(rest)-len(text)])))
-	}
-	return b.String()
-}
-
-// escapeWord returns the escapes of characters. Each is six times as long as its character, so a longer word loses its middle.
-func escapeWord(word []rune) string {
-	const ends = 2 // With one character at each end, the names of two cities or shops would often look the same.
-	if len(word) > 2*ends {
-		return escapeWord(word[:ends]) + "…" + escapeWord(word[len(word)-ends:])
-	}
-	return strings.Trim(strconv.QuoteToASCII(string(word)), `"`)
+	return document.EscapeText(text)
 }
 
 var character = regexp.MustCompile(`(?s)\\u[0-9a-f]{4}|\\U[0-9a-f]{8}|.`)

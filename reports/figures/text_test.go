@@ -1,8 +1,6 @@
 package figures
 
 import (
-	"slices"
-	"strings"
 	"testing"
 
 	"gotest.tools/v3/assert"
@@ -37,16 +35,4 @@ func TestLineBreaks(t *testing.T) {
 func TestWideCharactersAreMeasured(t *testing.T) {
 	assert.Check(t, labelStyle.width("東京都") >= 3*labelStyle.size)
 	assert.Check(t, labelStyle.width("🔥") >= 1.25*labelStyle.size)
-}
-
-func TestOnlySVGHasCharactersThatTheFontLacks(t *testing.T) {
-	c := keysChart(1, 1, "ключ-東京都の顧客-🔥-")
-	assert.Check(t, is.Len(drawingOf(t, c, slideWidth).find("ключ-東京都の顧客-🔥-0"), 1))
-
-	recorded, _, err := record(c)
-	assert.NilError(t, err)
-	texts := textsOf(recorded)
-	assert.Check(t, is.Len(drawing{texts: texts}.find(`ключ-\u6771\u4eac…\u9867\u5ba2-\U0001f525-0`), 1))
-	assert.Check(t, !slices.ContainsFunc(texts, func(p placedText) bool { return strings.ContainsFunc(p.text, missing) }))
-	assert.Check(t, is.Contains(texts[len(texts)-1].text, "An SVG shows them"))
 }

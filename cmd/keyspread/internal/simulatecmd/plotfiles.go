@@ -15,6 +15,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -101,7 +102,8 @@ func (d Destination) Check() error {
 // Save writes the charts of a gallery, and returns the screen that lists them. It draws everything before it writes anything.
 func (d Destination) Save(g *Gallery, redacted bool) (*document.Document, error) {
 	screen := &document.Document{Findings: g.Findings, Assumptions: g.Assumptions, Method: document.Simulated}
-	files, err := d.draw(g)
+	labels := d.labels(g)
+	files, err := d.draw(g, labels.StandIns)
 	if err != nil {
 		return nil, err
 	}
@@ -111,7 +113,15 @@ func (d Destination) Save(g *Gallery, redacted bool) (*document.Document, error)
 	if err := ui.WriteFiles(files...); err != nil {
 		return nil, err
 	}
+	if d.format != "" {
+		if err := labels.Save(); err != nil {
+			return nil, err
+		}
+	}
 	screen.Summary = append([]string{d.summary(g)}, g.Premises...)
+	if labels.Legend() != nil {
+		screen.Summarize("%s The names are in %s.", ui.StandInsExplained, labels.Path)
+	}
 	for i, chart := range g.Charts {
 		label := chart.Name
 		switch d.format {
@@ -124,6 +134,14 @@ func (d Destination) Save(g *Gallery, redacted bool) (*document.Document, error)
 	}
 	screen.Notes = append(g.leftOut(), d.olderCharts(g, redacted)...)
 	return screen, nil
+}
+
+// labels returns the stand-ins for the names that PNG and PDF cannot show. A folder has their legend on its page.
+func (d Destination) labels(g *Gallery) ui.LabelFile {
+	if d.format == "" {
+		return ui.LabelFile{StandIns: figures.NewStandIns(indexName, g.Charts...), Path: filepath.Join(d.path, indexName)}
+	}
+	return ui.LabelsBeside(d.path, d.format, g.Charts...)
 }
 
 func (d Destination) summary(g *Gallery) string {
@@ -171,7 +189,7 @@ func (d Destination) olderCharts(g *Gallery, redacted bool) []string {
 }
 
 // draw returns the content of every file.
-func (d Destination) draw(g *Gallery) ([]ui.File, error) {
+func (d Destination) draw(g *Gallery, standIns *figures.StandIns) ([]ui.File, error) {
 	var files []ui.File
 	var work errgroup.Group
 	work.SetLimit(min(4, runtime.GOMAXPROCS(0))) // Each picture takes tens of megabytes.
@@ -188,16 +206,16 @@ func (d Destination) draw(g *Gallery) ([]ui.File, error) {
 	case "":
 		for _, chart := range g.Charts {
 			for _, format := range folderFormats {
-				add(filepath.Join(d.path, chart.Name+"."+string(format)), func() ([]byte, error) { return figures.Render(chart, format) })
+				add(filepath.Join(d.path, chart.Name+"."+string(format)), func() ([]byte, error) { return standIns.Render(chart, format) })
 			}
 		}
-		add(filepath.Join(d.path, indexName), func() ([]byte, error) { return g.page(true) })
+		add(filepath.Join(d.path, indexName), func() ([]byte, error) { return g.page(true, standIns.Legend()) })
 	case document.HTML:
-		add(d.path, func() ([]byte, error) { return g.page(false) })
+		add(d.path, func() ([]byte, error) { return g.page(false, nil) })
 	case document.PDF:
-		add(d.path, func() ([]byte, error) { return figures.Slides(g.Charts...) })
+		add(d.path, func() ([]byte, error) { return standIns.Slides(g.Charts...) })
 	default:
-		add(d.path, func() ([]byte, error) { return figures.Render(g.Charts[0], d.format) })
+		add(d.path, func() ([]byte, error) { return standIns.Render(g.Charts[0], d.format) })
 	}
 	err := work.Wait()
 	for i := range files {
@@ -207,13 +225,21 @@ func (d Destination) draw(g *Gallery) ([]ui.File, error) {
 }
 
 // page has each chart below its question. The charts are inline, so that the page works by itself.
-func (g *Gallery) page(withFiles bool) ([]byte, error) {
+func (g *Gallery) page(withFiles bool, labels []document.Term) ([]byte, error) {
 	d := &document.Document{Title: g.Title, Findings: g.Findings}
 	d.Summary = append([]string{g.Charts[0].Title + "."}, g.Premises...)
 	for _, chart := range g.Charts {
 		section := &document.Document{Title: reports.ChartName(chart.Name).Question(), Charts: []*document.Chart{chart}}
 		if withFiles {
 			section.Basis = fmt.Sprintf("For a slide, this folder has %s.png and %[1]s.svg.", chart.Name)
+		}
+		d.Sections = append(d.Sections, section)
+	}
+	if labels != nil {
+		section := &document.Document{Title: "Labels in the PNG files", Summary: []string{ui.StandInsExplained}}
+		table := section.Table("")
+		for _, term := range labels {
+			table.Add(cell.Text("Label", term.Name), cell.Text("Stands for", term.Meaning))
 		}
 		d.Sections = append(d.Sections, section)
 	}

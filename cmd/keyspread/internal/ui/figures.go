@@ -45,10 +45,14 @@ func (o *Writer) writeImage(d *document.Document) error {
 		}
 		return exit.Usagef("--chart: this result has no chart %q; use one of %s%s", o.Chart, strings.Join(names, ", "), others)
 	}
-	if err := saveFigure(o.Path, charts[i], o.Format); err != nil {
+	labels := LabelsBeside(o.Path, o.Format, charts[i])
+	if err := saveFigure(o.Path, charts[i], o.Format, labels.StandIns); err != nil {
 		return err
 	}
 	o.Console.Notef("wrote the chart %s to %s", names[i], o.Path)
+	if err := o.saveLabels(labels); err != nil {
+		return err
+	}
 	if o.Chart == "" && len(names) > 1 {
 		o.Console.Notef("--chart selects another: %s", strings.Join(names[1:], ", "))
 	}
@@ -71,11 +75,12 @@ func (o *Writer) SaveFigures(d *document.Document, dir string, formats ...docume
 		return fmt.Errorf("save figures: %w", err)
 	}
 	names := FigureNames(charts)
+	labels := newLabelFile(filepath.Join(dir, "keyspread-labels.txt"), slices.Contains(formats, document.PNG), charts)
 	for i, name := range names {
 		var paths []string
 		for _, format := range formats {
 			path := filepath.Join(dir, name+"."+string(format))
-			if err := saveFigure(path, charts[i], format); err != nil {
+			if err := saveFigure(path, charts[i], format, labels.StandIns); err != nil {
 				return err
 			}
 			paths = append(paths, path)
@@ -85,8 +90,12 @@ func (o *Writer) SaveFigures(d *document.Document, dir string, formats ...docume
 		}
 	}
 	o.Console.Notef("wrote %s to %s: %s", units.Plural(len(names), "chart"), dir, strings.Join(names, ", "))
+	if err := o.saveLabels(labels); err != nil {
+		return err
+	}
 	files, _ := os.ReadDir(dir)
-	if older := len(files) - len(formats)*len(charts); o.Redacted && older > 0 {
+	written := len(formats)*len(charts) + min(1, len(labels.Legend()))
+	if older := len(files) - written; o.Redacted && older > 0 {
 		o.Console.Notef("%s also has %s that may not be redacted; to remove them, delete the directory and run this again",
 			dir, units.Plural(older, "older file"))
 	}
@@ -106,8 +115,8 @@ func relativePath(file, target string) (string, error) {
 }
 
 // saveFigure draws a chart as [figures.Render] does, and replaces the file at path atomically.
-func saveFigure(path string, chart *document.Chart, format document.Format) error {
-	image, err := figures.Render(chart, format)
+func saveFigure(path string, chart *document.Chart, format document.Format, standIns *figures.StandIns) error {
+	image, err := standIns.Render(chart, format)
 	if err != nil {
 		return err
 	}
