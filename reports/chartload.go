@@ -148,7 +148,7 @@ func (c *Charts) loadFigures(o Option, all []Option) []document.PanelFigure {
 			loss.Text += " (observed)"
 		}
 	}
-	figures = append(figures, document.PanelFigure{Name: "Ordering loss", Text: loss.Text, Tone: loss.Tone})
+	figures = append(figures, document.PanelFigure{Name: "Ordering loss", Text: loss.Text})
 	if hasChurn(all) {
 		churn := shareCell(o.Churn).Text
 		if o.Churn > 0 {
@@ -165,12 +165,12 @@ func (c *Charts) verdict(o Option) string {
 	switch tone := document.ToneOf(o.Utilisation, c.target()); {
 	case tone == document.Overloaded:
 		return load + ", overloaded"
+	case tone == document.AtRisk:
+		return load + ", above the target"
 	case o.HeldBack > 0:
 		return load + ", with records held back"
 	case o.Stalls:
 		return load + ", but never catches up"
-	case tone == document.AtRisk:
-		return load + ", above the target"
 	}
 	return load + ", within the target"
 }
@@ -236,6 +236,9 @@ func (c *Charts) loadTitle(options []Option) string {
 		return c.stateOf(first)
 	}
 	best := c.best(others)
+	if best.Salts > 0 && best.Noun == saltingFamily {
+		best.Noun = units.Plural(best.Salts, "salt") // The chart of the salts has other loads for other numbers.
+	}
 	after := c.percent(best.Utilisation)
 	containing := containing(options)
 	withCost := func(template string) string { // A long name can leave no room for the cost, which the table below has too.

@@ -306,7 +306,7 @@ func (c *Charts) keysAreTenants() bool { return c.Tenants > 1 && c.Tenants == c.
 func (c *Charts) traffic() string {
 	switch {
 	case c.HotKeys == 0 && len(c.LargestTenants) > 0 && c.DistinctKeys > 0:
-		return fmt.Sprintf("%s; no key is hot%s, and the largest tenant sends %s.", c.keyCount(), c.assumed(finding.EvenKeys),
+		return fmt.Sprintf("%s; no key is hot%s, and the largest tenant sends %s of the traffic.", c.keyCount(), c.assumed(finding.EvenKeys),
 			units.FormatPercent(c.LargestTenants[0].Share))
 	case c.HotKeys == 0 && c.assumed(finding.EvenKeys) != "" && c.DistinctKeys > 0:
 		return fmt.Sprintf("%s, all equally busy (assumed).", c.keyCount())
@@ -322,12 +322,12 @@ func (c *Charts) traffic() string {
 	}
 	switch {
 	case c.WindowSeconds > 0:
-		return fmt.Sprintf("%s; the largest reaches %s of the peak rate.", c.keyCount(), largest)
+		return fmt.Sprintf("%s; the largest key reaches %s of the peak rate.", c.keyCount(), largest)
 	case c.assumed(others) != "" && len(c.LargestKeys) > 1:
-		return fmt.Sprintf("%s; the largest sends %s, and the second is assumed to send %s.", c.keyCount(), largest,
+		return fmt.Sprintf("%s; the largest key sends %s of the traffic, and the second %s (assumed).", c.keyCount(), largest,
 			units.FormatPercent(c.LargestKeys[1].Share))
 	}
-	return fmt.Sprintf("%s; the largest sends %s.", c.keyCount(), largest)
+	return fmt.Sprintf("%s; the largest key sends %s of the traffic.", c.keyCount(), largest)
 }
 
 // peak is a sentence on the rate of the topic.
@@ -444,7 +444,7 @@ func keyName(k bench.KeyPeak) string {
 	if rank := k.Key.Rank(); rank > 0 {
 		return wording.ByRank(rank, k.Key.Kind())
 	}
-	return wording.Name(k.Key)
+	return wording.Subject(k.Key)
 }
 
 // distinctBy returns the first item for each key.

@@ -274,7 +274,7 @@ func (c *Charts) Salts(marks []document.Mark, points ...Point) *document.Chart {
 	}
 	addNotes(chart, omitted)
 	if keys := curves[0].last().Salted; keys != "" {
-		addNotes(chart, fmt.Sprintf("The salts are the suffixes #0, #1 and so on for %s, and land wherever they hash.", keys))
+		addNotes(chart, fmt.Sprintf("Plain salts are the suffixes #0, #1 and so on for %s, and land wherever they hash.", keys))
 	}
 	c.sweepChart(chart, x, marks, curves)
 	if enough := curves[0].firstMeeting(c.target()); enough >= 0 && !curves[0][enough].keepsOrder() { // The title is about this point.
@@ -285,6 +285,25 @@ func (c *Charts) Salts(marks []document.Mark, points ...Point) *document.Chart {
 	return chart
 }
 
+// SaltsBeside is like [Charts.Salts] for plain salts, and also shows an option whose salts are chosen to land on quiet
+// partitions. Without that option, the chart would suggest that salting cannot do what other charts show it doing.
+func (c *Charts) SaltsBeside(chosen Option, marks []document.Mark, points ...Point) *document.Chart {
+	chart := c.Salts(marks, points...)
+	load := c.percent(chosen.Utilisation)
+	addNotes(chart, fmt.Sprintf("With salts that are chosen to land on quiet (lightly loaded) partitions, the busiest consumer is at %s.", load))
+	if !chosen.meets(c.target()) || slices.ContainsFunc(points, func(p Point) bool { return p.meets(c.target()) }) {
+		return chart
+	}
+	chart.Title = fmt.Sprintf("Plain salts miss %s, but salts that are chosen for quiet partitions reach %s", c.theTarget(), load)
+	if chosen.Hindsight {
+		chart.Title = fmt.Sprintf("Plain salts miss %s; chosen ones reach %s, if hot keys are known in advance", c.theTarget(), load)
+	}
+	balance := chart.Panels[0]
+	balance.Levels = []document.Mark{{Name: "chosen salts: " + load, Point: document.Point{X: balance.X.TicksAt[0], Y: chosen.Utilisation}}}
+	return chart
+}
+
+// saltsTitle names the kind and the number of the salts, because other charts have other loads for other salts.
 func (c *Charts) saltsTitle(curves []curve) string {
 	points := curves[0]
 	enough := points.firstMeeting(c.target())
@@ -292,18 +311,24 @@ func (c *Charts) saltsTitle(curves []curve) string {
 	if hashingIsEnough || enough >= 0 && points[enough].keepsOrder() {
 		return fmt.Sprintf("%s is met without salting, which would only cost order", wording.Capitalise(c.theTarget()))
 	}
+	kind := "chosen salt"
+	if points.last().Salted != "" {
+		kind = "plain salt"
+	}
 	if enough < 0 {
 		best := slices.MinFunc(points, func(a, b Point) int { return byUtilisation(a.Option, b.Option) })
-		return fmt.Sprintf("Even %s are not enough for %s: the busiest consumer is at %s at best", units.Plural(int(points.last().X), "salt"),
-			c.theTarget(), c.percent(best.Utilisation))
+		return fmt.Sprintf("Up to %s miss %s: at best, with %s, the busiest consumer is at %s", units.Plural(int(points.last().X), kind),
+			c.theTarget(), units.FormatCount(int64(best.X)), c.percent(best.Utilisation))
 	}
 	p := points[enough]
-	if p.Range[1] > c.target() { // Unlucky keys would need more.
-		return fmt.Sprintf("%s typically reach %s, and %s of the records lose their order guarantee", units.Plural(int(p.X), "salt"), c.theTarget(),
-			units.FormatPercent(p.OrderingLoss))
+	salts, loss := units.Plural(int(p.X), kind), units.FormatPercent(p.OrderingLoss)
+	switch {
+	case p.Hindsight:
+		return fmt.Sprintf("If hot keys were known in advance, it would take %s to reach %s", salts, c.theTarget())
+	case p.Range[1] > c.target(): // Unlucky keys would need more.
+		return fmt.Sprintf("It typically takes %s to reach %s; %s of the records lose order", salts, c.theTarget(), loss)
 	}
-	return fmt.Sprintf("%s reach %s, and %s of the records lose their order guarantee", units.Plural(int(p.X), "salt"), c.theTarget(),
-		units.FormatPercent(p.OrderingLoss))
+	return fmt.Sprintf("It takes %s to reach %s, and %s of the records lose their order", salts, c.theTarget(), loss)
 }
 
 // Skew returns the chart [Skew]: the utilisation of the busiest consumer and the ordering loss against the share of the largest
@@ -326,7 +351,7 @@ func (c *Charts) Skew(noun string, marks []document.Mark, points ...Point) *docu
 	if c.WindowSeconds > 0 {
 		addNotes(chart, fmt.Sprintf("The share is that of the %s's busiest time. Ordering loss is a share of the whole input, and so changes less.", noun))
 	}
-	c.sweepChart(chart, shareAxis("share of the largest "+noun), marks, curves)
+	c.sweepChart(chart, shareAxis(fmt.Sprintf("the largest %s's share of the traffic", noun)), marks, curves)
 	if overload != nil {
 		chart.Panels[0].Marks = []document.Mark{*overload}
 		chart.Panels[0].Lines[0].Labels = nil // They would compete with the mark.
@@ -345,7 +370,7 @@ func (c *Charts) skewedTraffic(noun string, p Point) string {
 	if !c.GeneratedKeys || second == 0 {
 		return constant
 	}
-	return fmt.Sprintf("%s If the largest %s sends %s, the second is assumed to send %s.", constant, noun, units.FormatPercent(p.X),
+	return fmt.Sprintf("%s If the largest %s sends %s of the traffic, the second is assumed to send %s.", constant, noun, units.FormatPercent(p.X),
 		units.FormatPercent(second))
 }
 
@@ -357,8 +382,8 @@ func (c *Charts) skewTitle(noun string, points curve) (string, *document.Mark) {
 	case -1:
 		highest := units.FormatPercent(points.last().X)
 		return firstThatFits(
-			fmt.Sprintf("With %s, no consumer is overloaded, even if the largest %s sends %s", name, noun, highest),
-			fmt.Sprintf("With %s, even a %s with %s causes no overload", name, noun, highest)), nil
+			fmt.Sprintf("With %s, nothing is overloaded, even if the largest %s sends %s of the traffic", name, noun, highest),
+			fmt.Sprintf("With %s, even a %s with %s of the traffic causes no overload", name, noun, highest)), nil
 	case 0:
 		if points[0].Even > 1 {
 			return fmt.Sprintf("The group is too small for this rate, whatever the largest %s sends", noun), nil
@@ -374,8 +399,8 @@ func (c *Charts) skewTitle(noun string, points curve) (string, *document.Mark) {
 	about := units.FormatLimit(units.Round(share, 2))
 	mark := &document.Mark{Name: "overloaded from " + about, Point: document.Point{X: share, Y: 1}, Tone: document.Overloaded}
 	return firstThatFits(
-		fmt.Sprintf("With %s, a consumer is overloaded once the largest %s sends about %s", name, noun, about),
-		fmt.Sprintf("With %s, a %s with about %s causes an overload", name, noun, about)), mark
+		fmt.Sprintf("With %s, overload starts when the largest %s sends about %s of the traffic", name, noun, about),
+		fmt.Sprintf("With %s, a %s with %s of the traffic causes an overload", name, noun, about)), mark
 }
 
 // Sweep returns the chart [Sweep], which is like [Charts.Salts] for any other setting. The axis x has the name and the unit of

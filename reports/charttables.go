@@ -47,7 +47,7 @@ func (c *Charts) Strategies(options ...Option) *document.Chart {
 		func(o Option) document.BarCell { return shareCell(o.Churn) })
 
 	addNotes(chart, c.doubts(options)...)
-	addNotes(chart, c.rangeNote(options))
+	addNotes(chart, c.waitingNote(options), c.rangeNote(options))
 	if sameTopic(options) {
 		addNotes(chart, c.capacityNote(options[0]))
 	}
@@ -82,10 +82,19 @@ func (c *Charts) busiestColumn() document.BarColumn {
 
 func (c *Charts) busiestCell(o Option) document.BarCell {
 	cell := document.BarCell{Value: o.Utilisation, Text: c.percent(o.Utilisation), Tone: o.tone(c.target())}
-	if cell.Tone == document.Overloaded && o.Utilisation <= 1 { // The colour of an overload would contradict the bar. A note explains.
-		cell.Tone = document.AtRisk
+	if cell.Tone == document.Waiting {
+		cell.Text = cell.Tone.Sign() + " " + cell.Text
 	}
 	return cell
+}
+
+// waitingNote explains the mark of busiestCell. It is empty if no option has that mark.
+func (c *Charts) waitingNote(options []Option) string {
+	if !slices.ContainsFunc(options, func(o Option) bool { return o.tone(c.target()) == document.Waiting }) {
+		return ""
+	}
+	term := WaitingTerm()
+	return fmt.Sprintf("%s The load is %s.", term.Name, term.Meaning)
 }
 
 // shareCell writes a share as the table of a comparison does.
@@ -108,9 +117,6 @@ func (c *Charts) lossCell(o Option) document.BarCell {
 	if o.AnyKey {
 		cell = document.BarCell{Value: 1, Text: "any " + Entity(c.OrderedBy)}
 	}
-	if cell.Value > 0 {
-		cell.Tone = document.AtRisk
-	}
 	return cell
 }
 
@@ -130,7 +136,7 @@ func delayColumn(tenants bool) document.BarColumn {
 
 func delayCell(o Option, tenants bool) document.BarCell {
 	cell := shareCell(o.delayed(tenants))
-	if cell.Value > 0 {
+	if cell.Value > 0 && document.ToneOf(o.Utilisation, 1) == document.Overloaded { // A quota delays without an overload.
 		cell.Tone = document.Overloaded
 	}
 	if cell.Value > 0 && tenants {

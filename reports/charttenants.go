@@ -48,7 +48,7 @@ func (c *Charts) tenantsChart(title, premise string, options []Option) *document
 		return document.BarCell{Value: math.NaN(), Text: c.costOf(o, options[0])}
 	})
 	addNotes(chart, c.doubts(options)...)
-	addNotes(chart, "A tenant is delayed if any of its records queue behind an overloaded consumer, or exceed a quota.")
+	addNotes(chart, c.waitingNote(options), "A tenant is delayed if any of its records queue behind an overloaded consumer, or exceed a quota.")
 	return chart
 }
 
@@ -119,7 +119,7 @@ func (c *Charts) NoisyPremise(r *Row) (name, premise string) {
 	case i < 0:
 		return name, fmt.Sprintf("%s; the noisy one is %s.", tenants, name)
 	}
-	return name, fmt.Sprintf("%s; the noisy one is %s, with %s of the peak rate.", tenants, wording.Name(r.NoisyTenants[0]),
+	return name, fmt.Sprintf("%s; the noisy one is %s, with %s of the peak rate.", tenants, name,
 		units.FormatPercent(c.LargestTenants[i].Share))
 }
 
@@ -136,7 +136,7 @@ func (c *Charts) Surge(s *plan.Surge, newTopic bool) *document.Chart {
 	surging.Tenants = s.Tenants
 	surging.PeakRate = units.Rate{} // The premise has the rate that matters.
 
-	tenants, name := units.Plural(s.Tenants, "tenant"), wording.Name(s.Tenant)
+	tenants, name := units.Plural(s.Tenants, "tenant"), wording.Subject(s.Tenant)
 	rate := strings.TrimSpace(units.Rate{PerSecond: units.Round(s.Rate, 2), Bytes: c.ThreadRate.Bytes}.InWords() + " " + c.When)
 	options := comparison.Options(comparison.Results...)
 	if s.Factor == 1 { // The tenant overloads a consumer as it is.

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // This file has the charts growth and timeline.
@@ -294,15 +294,15 @@ func (c *Charts) hotSpots(t *metrics.Timeline) []document.Spot {
 		key := ""
 		const notable = 0.25 // A key with less of a load does not explain it.
 		if !cell.Key.IsZero() && cell.KeyUtilisation >= notable*cell.Utilisation {
-			key = keyName(bench.KeyPeak{Key: cell.Key})
+			key = wording.TheKey(cell.Key)
 		}
 		if id := fmt.Sprint(cell.Row, " ", key); !named[id] {
 			named[id] = true
-			cell.Label = c.percent(cell.Utilisation)
+			cell.Label = c.percent(cell.Utilisation) + " load"
 			if key != "" && cell.KeyUtilisation > cell.Utilisation/2 {
-				cell.Label = fmt.Sprintf("%s, mostly %s", cell.Label, key)
+				cell.Label = fmt.Sprintf("%s, mostly from %s", cell.Label, key)
 			} else if key != "" {
-				cell.Label = fmt.Sprintf("%s, partly %s", cell.Label, key)
+				cell.Label = fmt.Sprintf("%s, partly from %s", cell.Label, key)
 			}
 			spots = append(spots, cell.Spot)
 		}

@@ -82,7 +82,7 @@ func (c *Comparison) blame(today []*Row) string {
 
 func noisyName(r *Row) string {
 	if len(r.NoisyTenants) == 1 {
-		return wording.Name(r.NoisyTenants[0])
+		return wording.Subject(r.NoisyTenants[0])
 	}
 	return units.Plural(len(r.NoisyTenants), "noisy tenant")
 }
@@ -136,9 +136,9 @@ func (c *Comparison) briefNames(rows, named []*Row) string {
 func keysBehind(r *Row) string {
 	switch behind := slices.DeleteFunc(slices.Clone(r.TooLarge), func(k bench.KeyPeak) bool { return k.Utilisation <= 1 }); {
 	case len(behind) == 1:
-		return wording.Name(behind[0].Key)
+		return wording.Subject(behind[0].Key)
 	case len(behind) == 2 && behind[0].Key.Rank() == 0:
-		return wording.Name(behind[0].Key) + " and " + wording.Name(behind[1].Key)
+		return wording.Subject(behind[0].Key) + " and " + wording.Subject(behind[1].Key)
 	}
 	return "the largest keys"
 }
@@ -167,7 +167,7 @@ func (c *Comparison) DelayRemarks() (sentences []string) {
 	if rows := where(c.Results, sharesConsumer); len(rows) > 0 {
 		if r := rows[0]; *r.OtherUtilisation >= r.LargestKey.Utilisation {
 			add("Even on its own partition, %s shares its consumer, because there are more partitions than consumers.",
-				wording.Name(r.LargestKey.Key))
+				wording.Subject(r.LargestKey.Key))
 		} else {
 			add("Even on its own partition, a hot key can share its consumer, because there are more partitions than consumers.")
 		}
@@ -234,7 +234,7 @@ func TenantNames(list []metrics.TenantQuota) string {
 	}
 	var names []string
 	for _, t := range list[:min(named, len(list))] {
-		names = append(names, wording.Name(t.Tenant))
+		names = append(names, wording.Subject(t.Tenant))
 	}
 	if len(list) > named {
 		names = append(names, units.Plural(len(list)-named, "other tenant"))

@@ -191,12 +191,14 @@ func withAdditions(title, noun string, s strategy.Sharing) (string, string) {
 	return title + ", with " + wording.Series(additions, "and"), noun + " with " + wording.Series(additions, "and")
 }
 
+const saltingFamily = "salting"
+
 // family is like the noun of a result, but is the same for all forms of salting, and of isolation.
 func family(r *bench.Result) string {
 	switch r.Strategy.(type) {
 	case *strategy.Salted:
 		if !onlyMoves(r) {
-			return "salting"
+			return saltingFamily
 		}
 	case *strategy.Isolated:
 		return "isolation"

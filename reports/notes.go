@@ -190,7 +190,7 @@ func (c *Comparison) explanations() (sentences []string) {
 		if len(r.TenantDelays) > 0 {
 			add("With %s, %s must wait and %s are rejected. That affects %s most.", c.Name(r),
 				units.Plural(*r.QuotaDelayed+*r.QuotaHeld, "record"), units.FormatCount(int64(*r.QuotaRejected)),
-				wording.Name(r.TenantDelays[0].Tenant))
+				wording.Subject(r.TenantDelays[0].Tenant))
 		}
 	}
 	return sentences

@@ -92,6 +92,9 @@ type Option struct {
 	// including salts that are chosen to land on given partitions.
 	Salted string
 
+	// Salts is the number of salts that each of those keys gets, or 0 if Salted is empty.
+	Salts int
+
 	// These are the shares of the traffic that the second largest key and tenant send, or 0 if unknown. [Charts.Skew] states
 	// them, because in generated traffic they change with the share of the largest.
 	SecondKey, SecondTenant float64
@@ -137,7 +140,7 @@ func (c *Comparison) Options(rows ...*Row) (options []Option) {
 			o.Group = SetupName(where(rows, func(other *Row) bool { return sameSetup(r, other) }))
 		}
 		if s, salts := r.Strategy.(*strategy.Salted); salts && !s.Chosen && s.Table == nil {
-			o.Salted = saltedKeys(r.Result, s).text
+			o.Salted, o.Salts = saltedKeys(r.Result, s).text, s.Salts
 		}
 		if r.Key != "" {
 			o.Colour = 0
@@ -249,14 +252,7 @@ func (o Option) meets(target float64) bool { return o.tone(target) == document.F
 
 // tone is like [Row.sign].
 func (o Option) tone(target float64) document.Tone {
-	tone := document.ToneOf(o.Utilisation, target)
-	switch {
-	case o.Stalls:
-		return document.Overloaded
-	case tone == document.Fine && o.HeldBack > 0:
-		return document.AtRisk
-	}
-	return tone
+	return document.ToneOf(o.Utilisation, target).Withheld(o.Stalls || o.HeldBack > 0)
 }
 
 // delayed returns the number of delayed tenants or the share of the delayed keys. It is NaN if unknown.

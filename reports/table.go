@@ -41,6 +41,11 @@ func busiestMeaning(target string) string {
 	return fmt.Sprintf("its load against its capacity: ✓ within %s, ! above it, ✗ overloaded", target)
 }
 
+// WaitingTerm returns the line of a legend for the mark of [document.Waiting].
+func WaitingTerm() document.Term {
+	return document.Term{Name: document.Waiting.Sign(), Meaning: "within the target, but records wait all the same, such as those above a quota"}
+}
+
 // ColumnMeaning returns the explanation that the legend of the comparison table gives for a column, such as "ordering loss".
 // The case of the heading does not matter. It returns "" if the table has no such column. The explanation of "busiest
 // consumer" names the default target, whereas a legend names that of its results.
@@ -170,16 +175,8 @@ func (t *table) busiest(r *Row) document.Cell {
 	return busiestColumn.of(t.metric(r, "utilisation")).Judged(r.sign())
 }
 
-// sign is the tone of the row's mark. No row may look fine by doing less work.
-func (r *Row) sign() document.Tone {
-	switch {
-	case r.stalls(), r.starves():
-		return document.Overloaded
-	case r.tone() == document.Fine && r.HoldsBack() > 0:
-		return document.AtRisk
-	}
-	return r.tone()
-}
+// sign is the tone of the row's mark.
+func (r *Row) sign() document.Tone { return r.tone().Withheld(r.stalls() || r.HoldsBack() > 0) }
 
 func (t *table) delayed(r *Row) document.Cell {
 	cell := keysColumn.of(t.metric(r, "delayedKeyShare"))
@@ -284,8 +281,8 @@ func (t *table) legend(main *document.Table) (terms []document.Term) {
 			continue
 		}
 		add(c.name(), t.meaning(c))
-		if c == busiestColumn {
-			terms = append(terms, t.unusualSigns()...)
+		if c == busiestColumn && t.has(func(r *Row) bool { return r.sign() == document.Waiting }) {
+			terms = append(terms, WaitingTerm())
 		}
 	}
 	if hasCell(main, func(cell document.Cell) bool { _, ranged := cell.Value.(document.Interval); return ranged }) {
@@ -316,17 +313,6 @@ func (t *table) meaning(c column) string {
 		return "99% of the records are processed within this time; it grows under an overload"
 	}
 	return c.meaning
-}
-
-// unusualSigns explains the marks that the load alone does not account for.
-func (t *table) unusualSigns() (terms []document.Term) {
-	if t.has(func(r *Row) bool { return r.sign() == document.Overloaded && r.tone() != document.Overloaded }) {
-		terms = append(terms, document.Term{Name: "✗ below 100%", Meaning: "the consumers have spare capacity, but a backlog never clears"})
-	}
-	if t.has(func(r *Row) bool { return r.sign() == document.AtRisk && r.tone() == document.Fine }) {
-		terms = append(terms, document.Term{Name: "! within target", Meaning: "the load is that low only because a quota holds back records"})
-	}
-	return terms
 }
 
 // hasBursts reports whether the busiest window, which gives the utilisation, is unlike the whole run, which gives the

@@ -4,11 +4,13 @@ package document
 // only signal, so whatever has a tone also needs a label or a position that says the same.
 type Tone string
 
-// The tones. The zero value is neutral.
+// The tones. The zero value is neutral. Beside a load, a tone follows from that load alone, so that 88% has the same mark
+// in every table and chart. Only [Tone.Withheld] takes a mark away.
 const (
-	Fine        Tone = "fine"
-	AtRisk      Tone = "at-risk"
-	Overloaded  Tone = "overloaded"
+	Fine        Tone = "fine"       // ✓ and green: within the target
+	AtRisk      Tone = "at-risk"    // ! and amber: above the target, and within the capacity
+	Overloaded  Tone = "overloaded" // ✗ and red: above the capacity, or delayed by such a load
+	Waiting     Tone = "waiting"    // † and grey: within the target, but records wait all the same
 	Recommended Tone = "recommended"
 )
 
@@ -24,7 +26,15 @@ func ToneOf(utilisation, limit float64) Tone {
 	return Fine
 }
 
-// Sign returns the mark that stands for the tone where there is no colour: ✓, ! or ✗. It is empty for the other tones.
+// Withheld turns [Fine] into [Waiting] if records wait, as they do for a quota. No option may look fine by doing less work.
+func (t Tone) Withheld(recordsWait bool) Tone {
+	if t == Fine && recordsWait {
+		return Waiting
+	}
+	return t
+}
+
+// Sign returns the mark that stands for the tone where there is no colour: ✓, !, ✗ or †. It is empty for the other tones.
 func (t Tone) Sign() string {
 	switch t {
 	case Fine:
@@ -33,11 +43,13 @@ func (t Tone) Sign() string {
 		return "!"
 	case Overloaded:
 		return "✗"
+	case Waiting:
+		return "†"
 	}
 	return ""
 }
 
 // Label returns the tone in words, with a capital letter.
 func (t Tone) Label() string {
-	return map[Tone]string{Fine: "Fine", AtRisk: "At risk", Overloaded: "Overloaded", Recommended: "Recommended"}[t]
+	return map[Tone]string{Fine: "Fine", AtRisk: "At risk", Overloaded: "Overloaded", Waiting: "Records wait", Recommended: "Recommended"}[t]
 }

@@ -43,6 +43,7 @@ var (
 		document.Fine:        {rgb(0x4fae98), rgb(0x116a56)},
 		document.AtRisk:      {amber, rgb(0x855600)},
 		document.Overloaded:  {red, red},
+		document.Waiting:     {silver, ink},
 		document.Recommended: {blue, blue},
 	}
 	// Sky blue, teal, orange and pink are from the palette of Okabe and Ito, which is made for colour-blind readers.

@@ -19,16 +19,16 @@ import (
 // A single hot cell must stand out, so smaller cells are combined.
 const minCellWidth, minCellHeight = 3, 5
 
-// A heatScale colours utilisations: blue within the target, amber up to capacity, and red above it.
+// A heatScale colours utilisations: green within the target, amber up to capacity, and red above it.
 type heatScale struct{ limit, peak float64 }
 
 // Few shades are easier to match with the colour bar, and keep an SVG small.
-const blues, reds = 8, 6
+const greens, reds = 8, 6
 
 // steps returns the upper end of each shade.
 func (h heatScale) steps() (ends []float64) {
-	for i := range blues {
-		ends = append(ends, h.limit*float64(i+1)/blues)
+	for i := range greens {
+		ends = append(ends, h.limit*float64(i+1)/greens)
 	}
 	ends = append(ends, 1)
 	for i := range reds {
@@ -45,7 +45,7 @@ func (h heatScale) colour(value float64) color.Color {
 	}
 	switch document.ToneOf(value, h.limit) {
 	case document.Fine:
-		return mix(rgb(0xebf1f8), rgb(0x86b2dc), shade(value/h.limit, blues))
+		return mix(rgb(0xeef7f4), rgb(0x86c8b8), shade(value/h.limit, greens))
 	case document.AtRisk:
 		return amber
 	}

@@ -3,6 +3,7 @@ package wording
 import (
 	"fmt"
 	"strings"
+	"unicode"
 
 	"github.com/keyspread/keyspread/partition"
 )
@@ -17,6 +18,15 @@ func Name(n partition.Name) string {
 		return "the " + ByRank(n.Rank(), n.Kind())
 	}
 	return partition.TextOf(n.Reveal()).Name()
+}
+
+// Subject is like [Name] for a place where no noun says what the name is. A name without a letter, which could be taken for
+// a figure, gets its noun, as in "key 98" or "tenant 7".
+func Subject(n partition.Name) string {
+	if name := Name(n); !strings.ContainsFunc(name, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsSymbol(r) }) {
+		return n.Kind() + " " + name
+	}
+	return Name(n)
 }
 
 // TheKey is like [Name] with the noun, as in "key bot-1" or "the largest key".

@@ -24,7 +24,7 @@ func (v details) add(d *document.Document) {
 	for _, p := range v.sized(v.Unfit...) {
 		figures.Add(
 			cell.Text(optionColumn, p.Choice), cell.Count("Partitions", p.Partitions), cell.Count("Consumers", p.Consumers),
-			cell.Count("Threads", p.Threads).If(v.Demand.PerThread), cell.Utilisation(loadColumn, p.Utilisation, v.limit()).Judged(v.toneOf(p)),
+			cell.Count("Threads", p.Threads).If(v.Demand.PerThread), cell.Utilisation(loadColumn, p.Utilisation, v.limit()).Judged(v.markOf(p)),
 			chanceCell(p), cell.Text("Verdict", v.verdict(p)),
 		)
 	}

@@ -43,7 +43,7 @@ func (o options) add(d *document.Document) {
 	for _, p := range rows {
 		load := cell.Utilisation(loadColumn, p.Utilisation, o.limit())
 		if tone := o.toneOf(p); tone != document.Fine || canBeChosen(p) || p.Choice == plan.Today && !p.DependsOnLuck() { // A tick would invite a choice.
-			load = load.Judged(tone)
+			load = load.Judged(o.markOf(p))
 		}
 		writes := cell.Utilisation(writesColumn, p.Written(), o.Demand.Utilisation).Judged(document.ToneOf(p.Written(), o.Demand.Utilisation))
 		table.Add(
@@ -56,6 +56,9 @@ func (o options) add(d *document.Document) {
 	d.Legend = []document.Term{o.loadTerm()}
 	if slices.ContainsFunc(rows, func(p *plan.Proposal) bool { return p.Threads > 1 }) {
 		d.Legend[0].Meaning += ". A key runs on one thread, so with threads this is the busiest thread."
+	}
+	if slices.ContainsFunc(rows, func(p *plan.Proposal) bool { return canBeChosen(p) && o.markOf(p) == document.Waiting }) {
+		d.Legend = append(d.Legend, reports.WaitingTerm())
 	}
 	if withWrites {
 		d.Legend = append(d.Legend, document.Term{Name: writesColumn, Meaning: fmt.Sprintf("its writes against the %s that it accepts", o.partitionRate())})

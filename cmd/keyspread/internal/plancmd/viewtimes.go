@@ -84,7 +84,7 @@ func (a TimedAdvice) row() document.Row {
 	row := document.Row{cell.Text("Processing time", units.FormatSeconds(a.ProcessingSeconds)), cell.Text("Plan", "no plan works")}
 	if p := v.best; p.Feasible {
 		row[1].Value = planWords(p)
-		row = append(row, cell.Utilisation(loadColumn, p.Utilisation, v.limit()).Judged(v.toneOf(p)))
+		row = append(row, cell.Utilisation(loadColumn, p.Utilisation, v.limit()).Judged(v.markOf(p)))
 	}
 	if g := a.Stated; g != nil {
 		row = append(row, cell.Utilisation(statedColumn, g.Utilisation, v.limit()).Judged(document.ToneOf(g.Utilisation, v.limit())))

@@ -228,15 +228,12 @@ func (v plotView) salts() *document.Chart {
 	marks := slices.DeleteFunc(v.ownValue(reports.Salts), func(m document.Mark) bool {
 		return !slices.ContainsFunc(points, func(p reports.Point) bool { return p.X == m.X })
 	})
-	chart := v.charts().Salts(marks, points...)
-	for _, r := range v.Setups()[0] { // The chart alone would suggest that salting cannot do better.
+	for _, r := range v.Setups()[0] {
 		if s, salts := r.Strategy.(*strategy.Salted); salts && (s.Chosen || s.Table != nil) && r.SplitShare > 0 && points[0].Salted != "" {
-			load := units.FormatUtilisation(r.Utilisation, chart.Panels[0].Limit)
-			chart.Notes = append(chart.Notes, fmt.Sprintf("With salts that are chosen to land on lightly loaded partitions, the busiest consumer is at %s.", load))
-			break
+			return v.charts().SaltsBeside(v.Options(r)[0], marks, points...)
 		}
 	}
-	return chart
+	return v.charts().Salts(marks, points...)
 }
 
 func (v plotView) skew() *document.Chart {

@@ -90,8 +90,6 @@ func DelayBar(value float64) document.BarCell {
 	bar := document.BarCell{Value: value}
 	if value > 0 {
 		bar.Tone = document.Overloaded
-	} else if value == 0 {
-		bar.Tone = document.Fine
 	}
 	return bar
 }
