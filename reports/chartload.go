@@ -165,6 +165,8 @@ func (c *Charts) verdict(o Option) string {
 	switch tone := document.ToneOf(o.Utilisation, c.target()); {
 	case tone == document.Overloaded:
 		return load + ", overloaded"
+	case tone == document.AtRisk && o.HeldBack > 0:
+		return load + ", above the target, and records wait"
 	case tone == document.AtRisk:
 		return load + ", above the target"
 	case o.HeldBack > 0:

@@ -132,6 +132,48 @@ func TestSaltsAreNotAdvisedIfKeyHashingMeetsTheTarget(t *testing.T) {
 	checkTitle(t, chart, "The 80% target is met without salting, which would only cost order")
 }
 
+func TestTheTitlesOfLoadAndSaltsSayWhichSaltsTheyMean(t *testing.T) {
+	points := func(loads ...float64) (points []Point) {
+		for i, load := range loads {
+			p := Point{float64(int(8) << i), option("salting", load, 0, 0.4)}
+			p.Salted, p.Salts = "the 4 largest keys", 8<<i
+			points = append(points, p)
+		}
+		return points
+	}
+	c, missing := new(Charts), points(0.99, 0.94, 0.96)
+	checkTitle(t, c.Load(option("key hashing", 1.45, 0, 0), missing[0].Option),
+		"With 8 salts, the busiest consumer goes from 145% to 99%, at the cost of order")
+	checkTitle(t, c.Salts(nil, missing...), "Up to 32 plain salts miss the 80% target: at best, with 16, the busiest consumer is at 94%")
+
+	chosen := option("salting", 0.65, 0, 0.3)
+	chart := c.SaltsBeside(chosen, nil, missing...)
+	checkTitle(t, chart, "Plain salts miss the 80% target, but salts that are chosen for quiet partitions reach 65%")
+	assert.Equal(t, chart.Panels[0].Levels[0].Y, 0.65)
+
+	enough := points(0.9, 0.7)
+	checkTitle(t, c.SaltsBeside(chosen, nil, enough...), "16 plain salts reach the 80% target, and 40% of the records lose their order guarantee")
+	enough[1].Range = [2]float64{0.6, 0.9}
+	checkTitle(t, c.Salts(nil, enough...), "16 plain salts typically reach the 80% target; 40% of the records lose their order guarantee")
+	enough[1].Hindsight = true
+	checkTitle(t, c.Salts(nil, enough...), "If hot keys were known in advance, it would take 16 plain salts to reach the 80% target")
+}
+
+func TestANumberSaysWhatItIs(t *testing.T) {
+	key := partition.KeyName("98")
+	c := &Charts{DistinctKeys: 50, HotKeys: 1, LargestKeys: []bench.KeyPeak{{Key: key, Share: 0.09, Utilisation: 0.4}}}
+	timeline := &metrics.Timeline{
+		Step: time.Hour, Window: time.Hour, Partitions: [][]int{{0}},
+		Cells: [][]metrics.TimelineCell{{{Utilisation: 0.9, Key: key, KeyUtilisation: 0.4}}},
+	}
+	chart := c.Timeline(timeline, option("key hashing", 0.9, 0, 0))
+	assert.Check(t, cmp.Equal(chart.Timeline.Spots[0].Label, "90% load, partly from key 98"))
+	assert.Check(t, cmp.Contains(chart.Subtitle, "the largest key sends 9.0% of the traffic"))
+	assert.Check(t, cmp.Equal(c.Keys(1).Table.Rows[0].Name, "key 98"))
+	assert.Check(t, cmp.Equal(TenantNames([]metrics.TenantQuota{{Tenant: partition.TenantName("7")}, {Tenant: partition.TenantName("acme")}}),
+		"tenant 7 and acme"))
+}
+
 func TestGrowthMarksWhenTheTargetIsReached(t *testing.T) {
 	group := option("today's 4 consumers", 0.4, 0, 0)
 	group.Consumers = 4

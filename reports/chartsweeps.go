@@ -299,6 +299,7 @@ func (c *Charts) SaltsBeside(chosen Option, marks []document.Mark, points ...Poi
 		chart.Title = fmt.Sprintf("Plain salts miss %s; chosen ones reach %s, if hot keys are known in advance", c.theTarget(), load)
 	}
 	balance := chart.Panels[0]
+	balance.Lines[0].Name = "plain salts"
 	balance.Levels = []document.Mark{{Name: "chosen salts: " + load, Point: document.Point{X: balance.X.TicksAt[0], Y: chosen.Utilisation}}}
 	return chart
 }
@@ -326,9 +327,9 @@ func (c *Charts) saltsTitle(curves []curve) string {
 	case p.Hindsight:
 		return fmt.Sprintf("If hot keys were known in advance, it would take %s to reach %s", salts, c.theTarget())
 	case p.Range[1] > c.target(): // Unlucky keys would need more.
-		return fmt.Sprintf("It typically takes %s to reach %s; %s of the records lose order", salts, c.theTarget(), loss)
+		return fmt.Sprintf("%s typically reach %s; %s of the records lose their order guarantee", salts, c.theTarget(), loss)
 	}
-	return fmt.Sprintf("It takes %s to reach %s, and %s of the records lose their order", salts, c.theTarget(), loss)
+	return fmt.Sprintf("%s reach %s, and %s of the records lose their order guarantee", salts, c.theTarget(), loss)
 }
 
 // Skew returns the chart [Skew]: the utilisation of the busiest consumer and the ordering loss against the share of the largest

@@ -93,8 +93,7 @@ func (c *Charts) waitingNote(options []Option) string {
 	if !slices.ContainsFunc(options, func(o Option) bool { return o.tone(c.target()) == document.Waiting }) {
 		return ""
 	}
-	term := WaitingTerm()
-	return fmt.Sprintf("%s The load is %s.", term.Name, term.Meaning)
+	return document.Waiting.Sign() + " The load is within the target, but records wait all the same, such as those above a quota."
 }
 
 // shareCell writes a share as the table of a comparison does.

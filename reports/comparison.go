@@ -65,6 +65,9 @@ type Comparison struct {
 	// NewTopic is true if the topic does not exist yet. No key can then move, so churn is left out.
 	NewTopic bool
 
+	// NoSuffixes is true if the keys are not text, and so cannot take a salt such as #0. Salting then needs a partitioner.
+	NoSuffixes bool
+
 	// NoBound leaves out the best possible figures, which are in [bench.Result.Bound]. Set it if that bound does not hold for
 	// the order of OrderedBy.
 	NoBound bool

@@ -99,7 +99,7 @@ func TestAGroupThatCannotClearABacklogIsMarked(t *testing.T) {
 	shared := resultOf(&strategy.ShareGroup{}, 0.4)
 	shared.BacklogGrows = true
 	text := textOf(t, Compare(resultOf(&strategy.KeyHash{}, 0.9), shared))
-	for _, want := range []string{"12 consumers † 40%", "† within the target, but records wait", "No option both meets the 80% target and can clear a backlog."} {
+	for _, want := range []string{"12 consumers ○ 40%", "○ within the target, but records wait", "No option both meets the 80% target and can clear a backlog."} {
 		assert.Check(t, is.Contains(text, want))
 	}
 }

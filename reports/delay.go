@@ -160,31 +160,17 @@ func (c *Comparison) spreading(rows []*Row, situation string) string {
 		c.Noun(today)+c.on(today)+situation)
 }
 
-// DelayRemarks returns sentences that explain who still has to wait under the strategies that are meant to prevent delays:
-// isolation, a fair queue and quotas. [Comparison.AddTable] includes them in its notes.
-func (c *Comparison) DelayRemarks() (sentences []string) {
-	add := func(format string, args ...any) { sentences = append(sentences, fmt.Sprintf(format, args...)) }
-	if rows := where(c.Results, sharesConsumer); len(rows) > 0 {
-		if r := rows[0]; *r.OtherUtilisation >= r.LargestKey.Utilisation {
-			add("Even on its own partition, %s shares its consumer, because there are more partitions than consumers.",
-				wording.Subject(r.LargestKey.Key))
-		} else {
-			add("Even on its own partition, a hot key can share its consumer, because there are more partitions than consumers.")
-		}
+// sharedConsumer explains why isolation leaves keys delayed. It is empty if no row has that reason.
+func (c *Comparison) sharedConsumer() string {
+	rows := where(c.Results, sharesConsumer)
+	if len(rows) == 0 {
+		return ""
 	}
-	if rows := where(c.Results, func(r *Row) bool { return r.BufferSeconds > 0 && c.Delayed(r) > 0 }); len(rows) > 0 {
-		add("With %s, the other tenants are protected only until its buffer is full, after about %s.", c.Name(rows[0]),
-			units.FormatSeconds(units.Round(rows[0].BufferSeconds, 2)))
+	if r := rows[0]; *r.OtherUtilisation >= r.LargestKey.Utilisation {
+		return fmt.Sprintf("Even on its own partition, %s shares its consumer, because there are more partitions than consumers.",
+			wording.Subject(r.LargestKey.Key))
 	}
-	quotas := where(c.Results, func(r *Row) bool { return r.Quotas != nil })
-	switch held := where(quotas, func(r *Row) bool { return r.Quotas.HeldBack() != nil }); {
-	case len(held) == 0 || held[0].Untimed || *held[0].QuotaRejected > 0: // The rates are arbitrary, or there is no backlog.
-	case len(quotas) > 1:
-		add("With %s: %s", c.Name(held[0]), HeldBack(held[0].Quotas))
-	default:
-		add("%s", HeldBack(held[0].Quotas))
-	}
-	return sentences
+	return "Even on its own partition, a hot key can share its consumer, because there are more partitions than consumers."
 }
 
 // sharesConsumer reports whether isolation in place leaves keys delayed in a group whose consumers have several partitions.

@@ -43,24 +43,22 @@ func Example() {
 	// Key bot alone needs 125% of a consumer, so more partitions cannot fix that.
 	// The 80% target is met with salting onto quiet partitions. Some keys then lose their order.
 	//
-	// 6 partitions, 6 consumers                      Busiest                Keys  Ordering             p99
-	// Strategy                                      consumer  Imbalance  delayed      loss  Churn  latency
-	// Key hashing (today)                             ✗ 146%      3.50×      17%      none      -    grows
-	// Salt the largest key onto quiet partitions      ✓  44%      1.05×     none       50%    50%    18 ms
-	// Isolate the largest key on its own partition    ✗ 125%      3.00×     none      none   8.5%    grows
+	// 6 partitions, 6 consumers                        Busiest                Keys  Ordering
+	// Strategy                                        consumer  Imbalance  delayed      loss  Churn
+	// Key hashing (today)                               ✗ 146%      3.50×      17%      none      -
+	// Salt the largest key onto quiet partitions        ✓  44%      1.05×     none       50%    50%
+	// Isolate the largest key on its own partition ‡    ✗ 125%      3.00×     none      none   8.5%
 	//
-	// Salts normally land wherever they hash, but keyspread can choose salts that land on quiet (lightly
-	//   loaded) partitions.
-	// With isolation, no other key is delayed, but the lag of bot keeps growing.
-	// The producers need keyspread's partitioner for isolation within the topic.
-	// During a rollout, the records of a key that moves can be processed out of order.
 	// Depending on where your real keys hash, expect the busiest consumer at 144% to 148% with key
 	//   hashing.
+	//
+	// Warning: During a rollout, the records of a key that moves can be processed out of order.
 	//
 	// Busiest consumer  its load against its capacity: ✓ within the 80% target, ! above it, ✗ overloaded
 	// Imbalance         the busiest partition's load, divided by the mean
 	// Keys delayed      the share of the ordinary keys that queue behind an overload
 	// Ordering loss     the share of the records whose key is no longer guaranteed to stay in order
 	// Churn             the share of the records whose key goes to another partition than today
-	// p99 latency       99% of the records are processed within this time; it grows under an overload
+	// quiet partitions  the least loaded ones; other salts land wherever they hash
+	// ‡                 needs keyspread's own partitioner in the producers
 }

@@ -2,41 +2,28 @@ package reports
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports/wording"
 )
 
-// notes returns the sentences below the table.
-func (c *Comparison) notes() []string {
-	notes := slices.Concat(c.mechanisms(), []string{c.saltedShare(), c.anyKey(), c.observedLoss(), c.fallback()}, c.needs(), c.DelayRemarks())
-	notes = append(notes, strings.Join(c.ClientRemarks(), " "))
-	if !c.has(func(r *Row) bool { return finding.Has(r.Findings, finding.HotKeysChange) }) { // Otherwise that warning has it.
-		notes = append(notes, c.hindsight())
-	}
-	if c.MovesKeys() && !c.changes() {
-		notes = append(notes, "During a rollout, the records of a key that moves can be processed out of order.")
-	}
-	if !c.NewTopic && (c.Grows() || c.has(func(r *Row) bool { return r.Partitions > c.PartitionsToday })) {
-		notes = append(notes, "Adding partitions to a topic cannot be undone, and consumers can skip records that reach a new partition too early.")
-	}
-	return distinct(append(notes, c.ranges()))
+// reasons explains the rows, for verbose output.
+func (c *Comparison) reasons() []string {
+	return distinct(append(c.mechanisms(), c.saltedShare(), c.anyKey(), c.observedAtPeak(), c.fallback(), c.sharedConsumer()))
 }
 
 // mechanisms explains the strategies whose names do not say how they work.
 func (c *Comparison) mechanisms() (sentences []string) {
 	for _, r := range c.Results {
-		switch s := r.Strategy.(type) {
+		switch r.Strategy.(type) {
 		case *strategy.Salted:
-			if s.Chosen || s.Table != nil {
-				sentences = append(sentences, "Salts normally land wherever they hash, but keyspread can choose salts that land on quiet (lightly loaded) partitions.")
+			if c.NoSuffixes {
+				sentences = append(sentences, "These keys are not text, and cannot take a suffix such as #0. Salting therefore needs "+
+					"keyspread's partitioner in the producers, which leaves the key unchanged.")
 			}
 			if onlyMoves(r.Result) {
-				sentences = append(sentences, "A key that gets only one such salt moves as a whole, and keeps its order.")
+				sentences = append(sentences, "A key that gets only one salt moves as a whole, and keeps its order.")
 			}
 		case *strategy.Overflow:
 			sentences = append(sentences, "Overflow is keyspread's own partitioner, which sends a busy partition's excess elsewhere.")
@@ -61,23 +48,13 @@ func (c *Comparison) anyKey() string {
 	return fmt.Sprintf(format, c.nouns(rows), Entity(c.OrderedBy), span(rows, units.FormatPercent, func(r *Row) float64 { return r.SplitShare }))
 }
 
-// observedLoss explains the ordering loss of the routers that promise nothing. It is empty if there are none.
-func (c *Comparison) observedLoss() string {
-	rows := where(c.Results, func(r *Row) bool { return r.SplitObserved })
-	if len(rows) == 0 {
+// observedAtPeak names the routers that promise nothing and have the figures of the peak. It is empty if there are none.
+func (c *Comparison) observedAtPeak() string {
+	rows := where(c.Results, func(r *Row) bool { return r.SplitObserved && r.SplitsAnyKey && r.OwnWindow })
+	if c.OrderedBy != "" || len(rows) == 0 {
 		return ""
 	}
-	sentences := fmt.Sprintf("With %s, order is observed and not guaranteed: the ordering loss is the traffic of each %s that "+
-		"was seen on more than one partition.", c.nouns(rows), Entity(c.OrderedBy))
-	if every(rows, func(r *Row) bool { return r.Producers == 1 && r.SplitShare < 1 }) {
-		sentences += " This simulates one producer. If its state decides the partition, then a second producer or a restart " +
-			"can reorder other keys too. Set Traffic.Producers to simulate more."
-	}
-	atPeak := where(rows, func(r *Row) bool { return r.SplitsAnyKey && r.OwnWindow })
-	if c.OrderedBy == "" && len(atPeak) > 0 { // The other rows have the shares of the whole input.
-		sentences += fmt.Sprintf(" With %s, that loss and the churn are those of the peak.", c.nouns(atPeak))
-	}
-	return sentences
+	return fmt.Sprintf("With %s, the ordering loss and the churn are those of the peak, and not of the whole input.", c.nouns(rows))
 }
 
 // saltedShare says why salting affects more records than the largest key has. It is empty if no row does that
@@ -100,29 +77,6 @@ func (c *Comparison) fallback() string {
 		return ""
 	}
 	return c.containment(where(c.Results, func(r *Row) bool { return !r.Hindsight }), "")
-}
-
-// needs says what the rows take beyond the setup, so that none looks good unnoticed by having more.
-func (c *Comparison) needs() (sentences []string) {
-	extra := map[*Row]int{}
-	for _, setup := range c.Setups() {
-		for _, r := range setup {
-			extra[r] = r.ExtraConsumers + max(0, r.Consumers-smallestGroup(setup).Consumers)
-		}
-	}
-	larger := where(c.Results, func(r *Row) bool { return extra[r] > 0 })
-	for _, rows := range groupBy(larger, func(a, b *Row) bool { return c.Noun(a) == c.Noun(b) }) {
-		n := span(rows, units.KindCount.Format, func(r *Row) float64 { return float64(extra[r]) })
-		if n == "1" {
-			sentences = append(sentences, fmt.Sprintf("You need 1 more consumer for %s.", c.Noun(rows[0])))
-		} else {
-			sentences = append(sentences, fmt.Sprintf("You need %s more consumers for %s.", n, c.Noun(rows[0])))
-		}
-	}
-	if rows := where(c.Results, needsPartitioner); len(rows) > 0 {
-		sentences = append(sentences, fmt.Sprintf("The producers need keyspread's partitioner for %s.", c.nouns(rows)))
-	}
-	return sentences
 }
 
 // ranges gives the utilisation over other names of generated keys, and over other assignments: for today, and for one row whose
@@ -163,6 +117,7 @@ func hasAssignments(r *Row) bool { return r.Assignments > 0 }
 
 // explanations returns the details of the table, for verbose output.
 func (c *Comparison) explanations() (sentences []string) {
+	sentences = c.reasons()
 	add := func(format string, args ...any) { sentences = append(sentences, fmt.Sprintf(format, args...)) }
 	add("Ordering loss counts all records of the keys that may use several partitions or a share group. Out of order counts only " +
 		"the records that really were processed after a later one, on healthy consumers. Both shares are of the whole input, but a " +

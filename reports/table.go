@@ -72,15 +72,17 @@ func hasCell(t *document.Table, meets func(document.Cell) bool) bool {
 	return slices.ContainsFunc(slices.Concat(t.Rows...), meets)
 }
 
-// AddTable appends the comparison table to a document, with its notes and its legend. It also appends details that appear only
-// if d.Verbose is set: the ranges of the figures, the records that were processed out of order, the keys that move, and the
-// best figures that any strategy could reach.
+// AddTable appends the comparison table to a document, with its legend, the range for generated keys, and the warnings that
+// follow from its rows. It also appends details that appear only if d.Verbose is set: the reasons for some figures, their
+// ranges, the records that were processed out of order, the keys that move, and the best figures that any strategy could reach.
 func (c *Comparison) AddTable(d *document.Document) {
 	t := c.table()
 	main := t.build()
 	d.Tables = append(d.Tables, main, t.details(), c.bounds())
 	d.Legend = append(d.Legend, t.legend(main)...)
-	d.Notes = append(d.Notes, c.notes()...)
+	d.Notes = append(d.Notes, distinct([]string{c.ranges()})...)
+	d.Caveats = append(d.Caveats, c.caveats()...)
+	d.Basis = strings.Join(distinct(append([]string{d.Basis}, c.ClientRemarks()...)), " ")
 	d.Details = append(d.Details, c.explanations()...)
 }
 
@@ -125,7 +127,7 @@ func (c *Comparison) arrange(figures func(*Row) document.Row) *document.Table {
 			t.Add(document.Heading(subject, heading))
 		}
 		for _, r := range setup {
-			row := document.Row{{Column: subject, Value: c.RowName(r)}}
+			row := document.Row{{Column: subject, Value: c.RowName(r), Mark: c.marks(r, setup)}}
 			if !inBlocks {
 				row = append(row, setupCells(r, !sameGroup)...)
 			}
@@ -284,7 +286,11 @@ func (t *table) legend(main *document.Table) (terms []document.Term) {
 		if c == busiestColumn && t.has(func(r *Row) bool { return r.sign() == document.Waiting }) {
 			terms = append(terms, WaitingTerm())
 		}
+		if c == orderingColumn {
+			terms = append(terms, t.lossTerms()...)
+		}
 	}
+	terms = append(terms, t.nameTerms()...)
 	if hasCell(main, func(cell document.Cell) bool { _, ranged := cell.Value.(document.Interval); return ranged }) {
 		if r := t.Results[0]; r.Timings > 1 {
 			add("(low-high)", fmt.Sprintf("the range over %d simulations, in which the clients' timers start at other moments", r.Runs*r.Timings))

@@ -56,7 +56,7 @@ func TestResultsPage(t *testing.T) {
 	blocks := map[string]string{
 		"advice":     strategyAdvice(t, fresh),
 		"stores":     storeAdvice(t, recorded),
-		"skew":       galleryChart(t, "skew", "With key hashing, a consumer is overloaded once the largest key sends"),
+		"skew":       galleryChart(t, "skew", "With key hashing, overload starts when the largest key sends"),
 		"partitions": galleryChart(t, "partitions", "More partitions alone are not enough"),
 		"salts":      galleryChart(t, "salts", "of the records lose their order guarantee"),
 		"rates":      markdown(t, &document.Document{Charts: drawn(t, stores.Charts)}),

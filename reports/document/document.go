@@ -27,6 +27,8 @@ type Document struct {
 	Details []string
 	// Findings are what the reader must know in order to trust the result. A blocker replaces the summary.
 	Findings []Finding
+	// Caveats are warnings that follow from the tables. Only people get them, because programs have the figures.
+	Caveats []Caveat
 	// Legend explains the columns and marks of the tables. It follows the warnings.
 	Legend []Term
 	// Procedure applies the result. It follows the warnings.
@@ -119,6 +121,11 @@ func (d *Document) Summarize(format string, args ...any) {
 // Note appends a note, in the manner of fmt.Printf.
 func (d *Document) Note(format string, args ...any) {
 	d.Notes = append(d.Notes, fmt.Sprintf(format, args...))
+}
+
+// Warn appends a caveat, in the manner of fmt.Printf.
+func (d *Document) Warn(harm Harm, format string, args ...any) {
+	d.Caveats = append(d.Caveats, Caveat{harm, fmt.Sprintf(format, args...)})
 }
 
 // Explain appends a detail, in the manner of fmt.Printf.

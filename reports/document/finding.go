@@ -15,6 +15,12 @@ type Finding struct {
 	Leads    bool             // every figure depends on the warning, so it stands right below the answer
 }
 
+// A Caveat is a warning without a code. A page has it among the warnings of the findings.
+type Caveat struct {
+	Harm Harm   // orders the warnings
+	Text string // what could go wrong
+}
+
 // A Harm is the worst that can follow if a reader ignores a finding.
 type Harm int
 
@@ -92,6 +98,11 @@ func (d *Document) page(blocked bool, shown map[Finding]bool) *Page {
 			fresh = append(fresh, f)
 		}
 		shown[f] = true
+	}
+	for _, c := range d.Caveats {
+		if f := (Finding{Severity: finding.Warning, Harm: c.Harm, Text: c.Text}); !blocked && !shown[f] {
+			fresh, shown[f] = append(fresh, f), true
+		}
 	}
 	p := &Page{Document: d, Blocked: blocked, Cautions: leads, Warnings: texts(fresh, finding.Warning)}
 	p.Details = slices.Concat(d.Details, texts(fresh, finding.Note))

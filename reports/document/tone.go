@@ -10,7 +10,7 @@ const (
 	Fine        Tone = "fine"       // ✓ and green: within the target
 	AtRisk      Tone = "at-risk"    // ! and amber: above the target, and within the capacity
 	Overloaded  Tone = "overloaded" // ✗ and red: above the capacity, or delayed by such a load
-	Waiting     Tone = "waiting"    // † and grey: within the target, but records wait all the same
+	Waiting     Tone = "waiting"    // ○ and grey: within the target, but records wait all the same
 	Recommended Tone = "recommended"
 )
 
@@ -34,7 +34,7 @@ func (t Tone) Withheld(recordsWait bool) Tone {
 	return t
 }
 
-// Sign returns the mark that stands for the tone where there is no colour: ✓, !, ✗ or †. It is empty for the other tones.
+// Sign returns the mark that stands for the tone where there is no colour: ✓, !, ✗ or ○. It is empty for the other tones.
 func (t Tone) Sign() string {
 	switch t {
 	case Fine:
@@ -44,7 +44,7 @@ func (t Tone) Sign() string {
 	case Overloaded:
 		return "✗"
 	case Waiting:
-		return "†"
+		return "○"
 	}
 	return ""
 }

@@ -13,6 +13,7 @@ import (
 
 func TestOnlyWhatTheFontLacksGetsALabel(t *testing.T) {
 	for text, want := range map[string][]string{
+		"○ 80%":                  {"○ 80%"},
 		"ключ-Ωmega-é":           {"ключ-Ωmega-é"},
 		"key 東京都-7 needs 90%":    {"key [A]-7 needs 90%", "東京都"},
 		"北京, 上海 and 北京":          {"[A], [B] and [A]", "北京", "上海"},

@@ -14,10 +14,10 @@ import (
 
 func TestColourMeansOverload(t *testing.T) {
 	h := heatScale{limit: 0.8, peak: 2}
-	isBlue := func(value float64) bool { r, _, b, _ := h.colour(value).RGBA(); return b > r }
-	assert.Check(t, isBlue(0) && isBlue(0.8) && h.colour(0) != h.colour(0.8))
+	isGreen := func(value float64) bool { r, g, b, _ := h.colour(value).RGBA(); return g > r && g > b }
+	assert.Check(t, isGreen(0) && isGreen(0.8) && h.colour(0) != h.colour(0.8))
 	assert.Check(t, h.colour(0.801) == amber && h.colour(1) == amber)
-	assert.Check(t, !isBlue(1.001) && h.colour(1.001) != amber && h.colour(1.001) != h.colour(2))
+	assert.Check(t, !isGreen(1.001) && h.colour(1.001) != amber && h.colour(1.001) != h.colour(2))
 	assert.Check(t, h.colour(math.NaN()) == nil)
 }
 

@@ -42,7 +42,7 @@ func TestTheDelayStandsBesideTheBalance(t *testing.T) {
 	assert.Assert(t, is.Len(grid.Columns, 3))
 	assert.Equal(t, grid.Columns[1].Label, "keys delayed")
 	assert.DeepEqual(t, grid.Rows[1].Cells[1], document.GridCell{Value: 1, Tone: document.Overloaded, OrderingLoss: 1})
-	assert.DeepEqual(t, grid.Rows[3].Cells[:2], []document.GridCell{{Value: 20, Notes: []string{"others 60%"}}, {Tone: document.Fine}})
+	assert.DeepEqual(t, grid.Rows[3].Cells[:2], []document.GridCell{{Value: 20, Notes: []string{"others 60%"}}, {}})
 }
 
 func TestTheDelayShowsOnlyWhereRecordsWait(t *testing.T) {

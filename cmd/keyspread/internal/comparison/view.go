@@ -38,6 +38,7 @@ func NewView(d *document.Document, o *study.Table) View {
 	v.OrderedBy = o.OrderedBy
 	v.InBytes = o.Scenario.Consumers.Service.Model().PerByte
 	v.NoBound = len(o.Bounds) == 0
+	v.NoSuffixes = o.NoSuffixes
 	v.Assumed = o.Assumed
 	v.outcome = o
 	if o.Grown {
@@ -133,7 +134,7 @@ func (v View) AssumedRates() string {
 // AddAnswer writes the first lines.
 func (v *View) AddAnswer() { v.Summary = append(v.Summary, v.Answer()...) }
 
-// AddTable writes the main table with its notes and its legend, and the cost of each rollout for --verbose.
+// AddTable writes the main table with its warnings and its legend, and the cost of each rollout for --verbose.
 func (v *View) AddTable() {
 	v.Comparison.AddTable(v.Document)
 	if v.MovesKeys() && v.Assumed == nil && len(v.Results[0].Changes) == 0 { // A run with changes simulates a rollout itself.

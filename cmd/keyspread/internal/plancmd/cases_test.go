@@ -230,6 +230,9 @@ func (o *outline) addDocument(place string, d *document.Document) {
 		o.addTable(place, table)
 	}
 	o.add(place, slices.Concat(d.Notes, d.Details, []string{d.Basis, d.Next})...)
+	for _, c := range d.Caveats {
+		o.add(place+" warning", c.Text)
+	}
 	// Other packages word the findings and the steps.
 	var codes, actions []string
 	for _, f := range d.Findings {

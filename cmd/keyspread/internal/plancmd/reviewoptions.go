@@ -125,7 +125,7 @@ func (v optionTable) figures(p *plan.Proposal) document.Row {
 		return c
 	}
 	busiest := cell.Utilisation(loadColumn+v.later(), p.Utilisation, v.limit())
-	busiest.Tone = v.toneOf(p)
+	busiest.Tone = v.markOf(p)
 	switch start := p.AtStart(); {
 	case p.Headroom.TodayRate == 0:
 	case p.ConsumersToday > 0:

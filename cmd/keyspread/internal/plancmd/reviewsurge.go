@@ -131,6 +131,7 @@ func (v surge) add(d *document.Document) {
 		"tenant's own. Per-tenant partitions are taken from this topic, and can be too few even before the surge.")
 	d.Legend = c.Legend
 	d.Notes = append(d.Notes, c.Notes...)
+	d.Caveats = c.Caveats
 	if v.limit() != metrics.UtilisationLimit {
 		d.Note("The comparison has the target of keyspread simulate, and not that of the plan.")
 	}

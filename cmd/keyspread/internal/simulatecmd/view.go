@@ -101,21 +101,18 @@ func startOfPlan(o *study.Table) string {
 	return fmt.Sprintf("The figures are for %s, and for your group. The plan itself starts with %s.", when, first)
 }
 
-// remarks adds the notes and the details that the rows do not account for.
+// remarks adds what the rows do not account for.
 func (v simulation) remarks(o *study.Table) {
 	if o.NoHotKey {
-		v.Note("No key stays hot, so there is nothing to salt or isolate.")
+		v.Summarize("No key stays hot, so there is nothing to salt or isolate.")
 	}
 	if o.LostOrder != "" {
-		v.Note("The key itself gives up the order of every %s. The records out of order are counted only within each finished key.",
-			reports.Entity(o.LostOrder))
-	}
-	if o.NoSuffixes {
-		v.Note("These keys are not text, and cannot take a suffix such as #0. Salting therefore needs keyspread's partitioner in the " +
-			"producers, which leaves the key unchanged.")
+		v.Warn(document.Disruption, "The key itself gives up the order of every %s, so more records are out of order than the table "+
+			"shows. It counts them only within each finished key.", reports.Entity(o.LostOrder))
 	}
 	if r := o.Results[0]; r.Runs > 1 {
-		v.Note("The figures are medians of %d simulations. Named keys, tenants and charts come from the first.", r.Runs*max(1, r.Timings))
+		v.Basis = words.Paragraph(v.Basis,
+			fmt.Sprintf("The figures are medians of %d simulations. Named keys, tenants and charts come from the first.", r.Runs*max(1, r.Timings)))
 	} else if r.Timings > 1 {
 		v.Explain("The figures are medians of %d simulations, in which the clients' timers start at other moments.", r.Timings)
 	}
@@ -264,12 +261,13 @@ func (v simulation) keys() {
 		}
 		for _, k := range r.HeavyKeys {
 			for _, s := range k.Salting {
-				report := v.Explain
-				if s.Reached == 1 { // The strategy has no effect on this key, which the reader must see.
-					report = v.Note
-				}
-				if s.Reached < s.Possible && k.Key.Rank() == 0 { // For a generated key, that is the luck of one name.
-					report("With %s, the %d parts of %s hash to only %d of %d partitions.", v.Name(r), s.Parts, wording.TheKey(k.Key),
+				switch {
+				case s.Reached >= s.Possible, k.Key.Rank() > 0: // For a generated key, that is the luck of one name.
+				case s.Reached == 1:
+					v.Warn(document.Disruption, "With %s, the %d parts of %s all hash to one partition, so its load is not spread.",
+						v.Name(r), s.Parts, wording.TheKey(k.Key))
+				default:
+					v.Explain("With %s, the %d parts of %s hash to only %d of %d partitions.", v.Name(r), s.Parts, wording.TheKey(k.Key),
 						s.Reached, s.Partitions)
 				}
 			}
