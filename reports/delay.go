@@ -82,7 +82,7 @@ func (c *Comparison) blame(today []*Row) string {
 
 func noisyName(r *Row) string {
 	if len(r.NoisyTenants) == 1 {
-		return wording.Name(r.NoisyTenants[0])
+		return wording.Subject(r.NoisyTenants[0])
 	}
 	return units.Plural(len(r.NoisyTenants), "noisy tenant")
 }
@@ -136,9 +136,9 @@ func (c *Comparison) briefNames(rows, named []*Row) string {
 func keysBehind(r *Row) string {
 	switch behind := slices.DeleteFunc(slices.Clone(r.TooLarge), func(k bench.KeyPeak) bool { return k.Utilisation <= 1 }); {
 	case len(behind) == 1:
-		return wording.Name(behind[0].Key)
+		return wording.Subject(behind[0].Key)
 	case len(behind) == 2 && behind[0].Key.Rank() == 0:
-		return wording.Name(behind[0].Key) + " and " + wording.Name(behind[1].Key)
+		return wording.Subject(behind[0].Key) + " and " + wording.Subject(behind[1].Key)
 	}
 	return "the largest keys"
 }
@@ -160,31 +160,17 @@ func (c *Comparison) spreading(rows []*Row, situation string) string {
 		c.Noun(today)+c.on(today)+situation)
 }
 
-// DelayRemarks returns sentences that explain who still has to wait under the strategies that are meant to prevent delays:
-// isolation, a fair queue and quotas. [Comparison.AddTable] includes them in its notes.
-func (c *Comparison) DelayRemarks() (sentences []string) {
-	add := func(format string, args ...any) { sentences = append(sentences, fmt.Sprintf(format, args...)) }
-	if rows := where(c.Results, sharesConsumer); len(rows) > 0 {
-		if r := rows[0]; *r.OtherUtilisation >= r.LargestKey.Utilisation {
-			add("Even on its own partition, %s shares its consumer, because there are more partitions than consumers.",
-				wording.Name(r.LargestKey.Key))
-		} else {
-			add("Even on its own partition, a hot key can share its consumer, because there are more partitions than consumers.")
-		}
+// sharedConsumer explains why isolation leaves keys delayed. It is empty if no row has that reason.
+func (c *Comparison) sharedConsumer() string {
+	rows := where(c.Results, sharesConsumer)
+	if len(rows) == 0 {
+		return ""
 	}
-	if rows := where(c.Results, func(r *Row) bool { return r.BufferSeconds > 0 && c.Delayed(r) > 0 }); len(rows) > 0 {
-		add("With %s, the other tenants are protected only until its buffer is full, after about %s.", c.Name(rows[0]),
-			units.FormatSeconds(units.Round(rows[0].BufferSeconds, 2)))
+	if r := rows[0]; *r.OtherUtilisation >= r.LargestKey.Utilisation {
+		return fmt.Sprintf("Even on its own partition, %s shares its consumer, because there are more partitions than consumers.",
+			wording.Subject(r.LargestKey.Key))
 	}
-	quotas := where(c.Results, func(r *Row) bool { return r.Quotas != nil })
-	switch held := where(quotas, func(r *Row) bool { return r.Quotas.HeldBack() != nil }); {
-	case len(held) == 0 || held[0].Untimed || *held[0].QuotaRejected > 0: // The rates are arbitrary, or there is no backlog.
-	case len(quotas) > 1:
-		add("With %s: %s", c.Name(held[0]), HeldBack(held[0].Quotas))
-	default:
-		add("%s", HeldBack(held[0].Quotas))
-	}
-	return sentences
+	return "Even on its own partition, a hot key can share its consumer, because there are more partitions than consumers."
 }
 
 // sharesConsumer reports whether isolation in place leaves keys delayed in a group whose consumers have several partitions.
@@ -234,7 +220,7 @@ func TenantNames(list []metrics.TenantQuota) string {
 	}
 	var names []string
 	for _, t := range list[:min(named, len(list))] {
-		names = append(names, wording.Name(t.Tenant))
+		names = append(names, wording.Subject(t.Tenant))
 	}
 	if len(list) > named {
 		names = append(names, units.Plural(len(list)-named, "other tenant"))

@@ -41,6 +41,11 @@ func busiestMeaning(target string) string {
 	return fmt.Sprintf("its load against its capacity: ✓ within %s, ! above it, ✗ overloaded", target)
 }
 
+// WaitingTerm returns the line of a legend for the mark of [document.Waiting].
+func WaitingTerm() document.Term {
+	return document.Term{Name: document.Waiting.Sign(), Meaning: "within the target, but records wait all the same, such as those above a quota"}
+}
+
 // ColumnMeaning returns the explanation that the legend of the comparison table gives for a column, such as "ordering loss".
 // The case of the heading does not matter. It returns "" if the table has no such column. The explanation of "busiest
 // consumer" names the default target, whereas a legend names that of its results.
@@ -67,15 +72,17 @@ func hasCell(t *document.Table, meets func(document.Cell) bool) bool {
 	return slices.ContainsFunc(slices.Concat(t.Rows...), meets)
 }
 
-// AddTable appends the comparison table to a document, with its notes and its legend. It also appends details that appear only
-// if d.Verbose is set: the ranges of the figures, the records that were processed out of order, the keys that move, and the
-// best figures that any strategy could reach.
+// AddTable appends the comparison table to a document, with its legend, the range for generated keys, and the warnings that
+// follow from its rows. It also appends details that appear only if d.Verbose is set: the reasons for some figures, their
+// ranges, the records that were processed out of order, the keys that move, and the best figures that any strategy could reach.
 func (c *Comparison) AddTable(d *document.Document) {
 	t := c.table()
 	main := t.build()
 	d.Tables = append(d.Tables, main, t.details(), c.bounds())
 	d.Legend = append(d.Legend, t.legend(main)...)
-	d.Notes = append(d.Notes, c.notes()...)
+	d.Notes = append(d.Notes, distinct([]string{c.ranges()})...)
+	d.Caveats = append(d.Caveats, c.caveats()...)
+	d.Basis = strings.Join(distinct(append([]string{d.Basis}, c.ClientRemarks()...)), " ")
 	d.Details = append(d.Details, c.explanations()...)
 }
 
@@ -120,7 +127,7 @@ func (c *Comparison) arrange(figures func(*Row) document.Row) *document.Table {
 			t.Add(document.Heading(subject, heading))
 		}
 		for _, r := range setup {
-			row := document.Row{{Column: subject, Value: c.RowName(r)}}
+			row := document.Row{{Column: subject, Value: c.RowName(r), Mark: c.marks(r, setup)}}
 			if !inBlocks {
 				row = append(row, setupCells(r, !sameGroup)...)
 			}
@@ -170,16 +177,8 @@ func (t *table) busiest(r *Row) document.Cell {
 	return busiestColumn.of(t.metric(r, "utilisation")).Judged(r.sign())
 }
 
-// sign is the tone of the row's mark. No row may look fine by doing less work.
-func (r *Row) sign() document.Tone {
-	switch {
-	case r.stalls(), r.starves():
-		return document.Overloaded
-	case r.tone() == document.Fine && r.HoldsBack() > 0:
-		return document.AtRisk
-	}
-	return r.tone()
-}
+// sign is the tone of the row's mark.
+func (r *Row) sign() document.Tone { return r.tone().Withheld(r.stalls() || r.HoldsBack() > 0) }
 
 func (t *table) delayed(r *Row) document.Cell {
 	cell := keysColumn.of(t.metric(r, "delayedKeyShare"))
@@ -284,10 +283,14 @@ func (t *table) legend(main *document.Table) (terms []document.Term) {
 			continue
 		}
 		add(c.name(), t.meaning(c))
-		if c == busiestColumn {
-			terms = append(terms, t.unusualSigns()...)
+		if c == busiestColumn && t.has(func(r *Row) bool { return r.sign() == document.Waiting }) {
+			terms = append(terms, WaitingTerm())
+		}
+		if c == orderingColumn {
+			terms = append(terms, t.lossTerms()...)
 		}
 	}
+	terms = append(terms, t.nameTerms()...)
 	if hasCell(main, func(cell document.Cell) bool { _, ranged := cell.Value.(document.Interval); return ranged }) {
 		if r := t.Results[0]; r.Timings > 1 {
 			add("(low-high)", fmt.Sprintf("the range over %d simulations, in which the clients' timers start at other moments", r.Runs*r.Timings))
@@ -316,17 +319,6 @@ func (t *table) meaning(c column) string {
 		return "99% of the records are processed within this time; it grows under an overload"
 	}
 	return c.meaning
-}
-
-// unusualSigns explains the marks that the load alone does not account for.
-func (t *table) unusualSigns() (terms []document.Term) {
-	if t.has(func(r *Row) bool { return r.sign() == document.Overloaded && r.tone() != document.Overloaded }) {
-		terms = append(terms, document.Term{Name: "✗ below 100%", Meaning: "the consumers have spare capacity, but a backlog never clears"})
-	}
-	if t.has(func(r *Row) bool { return r.sign() == document.AtRisk && r.tone() == document.Fine }) {
-		terms = append(terms, document.Term{Name: "! within target", Meaning: "the load is that low only because a quota holds back records"})
-	}
-	return terms
 }
 
 // hasBursts reports whether the busiest window, which gives the utilisation, is unlike the whole run, which gives the
