@@ -319,6 +319,11 @@ var wordings = map[finding.Code]wording.Wording{
 			"{{timespan .Limit}}, so Kafka can delete records that the consumers have not read.",
 		Advice: "Raise retention.ms to at least {{timespan .Limit}}, or plan for a shorter outage and a quicker recovery.",
 	},
+	finding.UnservedGroup: {
+		Harm:   document.Disruption,
+		Risk:   "No partitions and routing were found on which group {{.Subject}} and the other groups all keep up.",
+		Advice: "Plan for each group alone to see what it needs, and raise the limit that stands in the way.",
+	},
 	finding.SuspectKey: {
 		Harm: document.Disruption,
 		Risk: "{{if .Name.IsZero}}The largest key has {{percent .Value}} of the traffic, which is probably a mistake." +

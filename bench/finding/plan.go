@@ -25,6 +25,8 @@ const (
 	// ShortRetention means that the topic keeps records for Value seconds, but an outage of Duration and the time to catch up
 	// take Limit seconds.
 	ShortRetention Code = "short-retention"
+	// UnservedGroup means that the consumer group Subject cannot keep up on any topic that suits the other groups.
+	UnservedGroup Code = "unserved-group"
 	// SuspectKey means that the hot key Name, with the share Value of the traffic, is empty or is nearly all of the
 	// traffic. Subject, if set, is a remedy that needs no key.
 	SuspectKey Code = "suspect-key"

@@ -108,11 +108,12 @@ func (list Limits) Sorted() Limits {
 	order := []Change{RateGrows, TimeGrows, SpeedFalls, TenantGrows, KeyGrows, ConsumersLost, Outage}
 	value := func(x *float64) float64 { return *cmp.Or(x, new(math.Inf(1))) }
 	// A higher rate and a slower consumer usually have the same margin, and rounding errors must not decide between them.
-	rounded := func(l Limit) float64 { return math.Round(100 * math.Log(l.Margin())) }
+	// A key that is past its limit at any size says less than the rate that would be within it.
+	rounded := func(l Limit) float64 { return math.Round(100 * math.Log(cmp.Or(l.Margin(), 1))) }
 	return slices.SortedStableFunc(slices.Values(list), func(a, b Limit) int {
 		return cmp.Or(
 			cmp.Compare(rounded(a), rounded(b)), slices.Index(order, a.Change)-slices.Index(order, b.Change),
-			cmp.Compare(a.Margin(), b.Margin()), cmp.Compare(value(a.Overload), value(b.Overload)), cmp.Compare(value(a.Target), value(b.Target)),
+			cmp.Compare(a.Margin(), b.Margin()), cmp.Compare(value(a.Target), value(b.Target)), cmp.Compare(value(a.Overload), value(b.Overload)),
 		)
 	})
 }

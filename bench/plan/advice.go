@@ -37,6 +37,11 @@ type Advice struct {
 	// in the order of [Choices].
 	Plans []*Proposal `json:"plans"`
 
+	// ConsumerGroups has a plan for each of Demand.Groups, and is nil without those. The first is the group that decides the partitions
+	// and the routing. All other fields of the advice are for that group, apart from Limits, Drain and Brokers, which cover all.
+	// Use [Advice.ForGroup] to check or simulate another.
+	ConsumerGroups []*GroupPlan `json:"consumerGroups,omitempty"`
+
 	// HotKeyDecides is true if one key or a few are so large that they determine the plan, or prevent any plan. Plans and Unfit
 	// together then have a size for [Partitions], [Isolated] and [Salted], unless the topic already has the highest count, or
 	// there is no key to isolate or salt.
@@ -221,6 +226,9 @@ func (a *Advice) AddFindings(findings ...finding.Finding) {
 		p.Feasible = false
 		p.Obstacle = Blocked
 		p.Schedule = nil
+	}
+	for _, g := range a.ConsumerGroups {
+		g.Plan, g.Alone = nil, nil
 	}
 	a.Routing = nil
 	a.Unfit = nil

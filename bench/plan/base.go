@@ -80,7 +80,9 @@ func (a *Advice) Deployed() (Demand, error) {
 	d.AllowSalting = d.AllowSalting || remedy == Salted
 	d.AllowReorder = d.AllowReorder || remedy.Reorders() && remedy != Salted
 	d.Unordered = d.Unordered || remedy.IgnoresOrder()
-	return d, nil
+	var err error
+	d.Groups, err = a.deployedGroups()
+	return d, err
 }
 
 // Remedy returns the option that changes how records are routed or read under the plan, whether the plan introduces it or keeps
@@ -173,7 +175,7 @@ func layoutToday(d *Demand, client *partition.Client, keys *keytable.Table) (all
 	case !routing.HasClient(client):
 		return allocation{}, finding.Conflict("Topic.Client", "Demand.Base", "remove one of them",
 			"the deployed plan is for %s", routing.Client)
-	case d.Base.Remedy.IgnoresOrder() && !d.Unordered:
+	case d.Base.Remedy.IgnoresOrder() && !d.Unordered && !(d.Base.Remedy == ShareGroup && d.AllowSharing):
 		return allocation{}, finding.Conflict("Demand.Unordered", "Demand.Base", "remove one of them",
 			"the deployed plan (%s) keeps no order", d.Base.Remedy)
 	case d.Choice != "" && !d.canFollow(d.Choice):

@@ -28,7 +28,8 @@ type space struct {
 	evenKeys     bool    // pretend that the keys are spread evenly
 	ignoresWaits bool    // pretend that no consumer waits while it has a backlog; see catchup.go
 
-	fewestTreated int // see Fit.AtLeast
+	fewestTreated int         // see Fit.AtLeast
+	imposed       *allocation // the partitions and the routing that another group has decided; usually nil
 }
 
 // changeDemand also renews what follows from the demand; see with.
@@ -43,6 +44,8 @@ func (s *space) changeDemand(change func(*Demand)) {
 func (s space) counts(choice Choice) (list []int) {
 	d := s.demand
 	switch {
+	case s.imposed != nil:
+		return []int{s.imposed.partitions}
 	case choice == Today || choice == Consumers:
 		return []int{d.Partitions}
 	case d.To > 0 && (choice != Partitions || d.To > d.Partitions):
@@ -104,6 +107,9 @@ func (s space) groups(choice Choice, partitions int) []int {
 	// For example, 12 partitions give groups of 12, 6, 4, 3, 2 and 1. With 7 to 11 consumers, some consumer still has
 	// two partitions, as with 6.
 	d := s.demand
+	if s.imposed != nil && s.imposed.hasPools() { // A tenant's partitions protect it only with their own consumers.
+		return within([]int{partitions}, 1, cmp.Or(d.MaxConsumers, partitions))
+	}
 	spares := 0
 	if s.isNew || s.chosen { // 7 consumers are no faster than 6, but are still as fast when one is down.
 		spares = 1
@@ -205,7 +211,7 @@ func (s space) threadRange(choice Choice, a allocation) (fewest, most int) {
 	case choice == Overflow && d.isFinal(a.partitions) && a.threads >= a.partitionsPerConsumer():
 		// Further threads leave the budget as it is. The router levels partitions that are above it, and their keys use them.
 		return max(a.threads, d.threadsToday()), d.mostThreads()
-	case a.overflow != nil: // The budget of the router is for one number of threads.
+	case a.overflow != nil && s.imposed == nil: // The budget of the router is for one number of threads.
 		return a.threads, a.threads
 	case s.isNew: // Plain consumers have a search of their own.
 		return min(d.threadsToday()+1, d.mostThreads()), d.mostThreads()
@@ -217,6 +223,11 @@ func (s space) threadRange(choice Choice, a allocation) (fewest, most int) {
 
 // layout returns how a remedy places keys on n partitions, as far as that does not depend on the group.
 func (s space) layout(choice Choice, n int) allocation {
+	if s.imposed != nil {
+		a := *s.imposed
+		a.threads, a.shared = s.demand.threadsToday(), choice == ShareGroup
+		return a
+	}
 	a := keyHash(n)
 	// A change to the group alone leaves the producers as they are, so it is judged under their deployed routing.
 	if s.demand.keeps(choice) != "" && n == s.demand.Partitions && !s.evenKeys {

@@ -53,7 +53,7 @@ func (ch chooser) choices() []Choice {
 // what it does to the order of records.
 func (ch chooser) forbids(c Choice) Obstacle {
 	d := ch.demand
-	selected := c == d.Choice || d.AllowSalting && d.remedyOf(c) == Salted
+	selected := c == d.Choice || d.AllowSalting && d.remedyOf(c) == Salted || d.AllowSharing && d.remedyOf(c) == ShareGroup
 	allowsReordering := d.Unordered || selected || d.AllowReorder && !c.IgnoresOrder()
 	// Compaction keeps the latest record of a key within one partition, and a join pairs partitions of the same number.
 	// A key that moves leaves its old value or its state behind, and any change to the count or the routing moves keys.

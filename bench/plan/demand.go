@@ -109,6 +109,10 @@ type Demand struct {
 	// Reordering then adds nothing to the cost of a plan.
 	Unordered bool `json:"unordered,omitempty"`
 
+	// AllowSharing permits [ShareGroup], but no option that changes the routing. A group has it if it needs no order, but
+	// another group of the topic does.
+	AllowSharing bool `json:"allowSharing,omitempty"`
+
 	// Choice selects the option to recommend, whatever it costs, and permits any reordering that it causes. If it is empty, the
 	// planner selects one. [PerTenant] and [Quota] are considered only if they are selected here.
 	Choice Choice `json:"choice,omitempty"`
@@ -171,6 +175,18 @@ type Demand struct {
 	// Assignment is that of today's group, as a live group shows it. The load of that group then comes from this assignment, and
 	// not from the assignor. It is nil if that is unknown.
 	Assignment *Assignment `json:"-"`
+
+	// Groups describes several consumer groups that read the topic. Each takes the place of the fields above and below that
+	// describe one group, such as ConsumerRate. The advice is then that of the most demanding group, and has the others in
+	// [Advice.ConsumerGroups].
+	Groups []Group `json:"-"`
+
+	// Group is the name of the one of several groups that the demand in an advice is for. It is empty without Groups.
+	Group string `json:"group,omitempty"`
+
+	// Readers is the number of consumer groups that the brokers send each record to, for [Advice.Brokers]. The default is the
+	// number of Groups, or 1.
+	Readers int `json:"readers,omitempty"`
 
 	// To is a partition count that you propose. If it is set, a feasible plan has exactly that count. It must not be below
 	// Partitions, because Kafka cannot remove partitions.
@@ -632,6 +648,15 @@ type Lag struct {
 // for the first invalid field. [Advise] does the same, so call Complete only to find a mistake before you read a large input,
 // or to learn the defaults.
 func (d *Demand) Complete(topic partition.Topic) error {
+	if d.Groups != nil { // Each group gets its own defaults later.
+		demands, err := d.ofGroups()
+		for _, own := range demands {
+			if err := own.Complete(topic); err != nil {
+				return &GroupError{own.Group, err}
+			}
+		}
+		return err
+	}
 	if err := d.complete(topic); err != nil {
 		return err
 	}

@@ -51,7 +51,11 @@ func (s *situation) limits(plan *Proposal) (metrics.Limits, error) {
 	if plan.Containment == nil { // Otherwise the largest key is past every limit, and the plan says so.
 		subject.Key, subject.Tenant = st.largestKey(), st.largestTenant()
 	}
-	return subject.Limits()
+	list, err := subject.Limits()
+	for i := range list {
+		list[i].Group = d.Group
+	}
+	return list, err
 }
 
 // withNames returns a situation in which generated keys keep the names of its simulation, if its table or its quotas were made

@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"cmp"
+
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -36,13 +38,8 @@ func newModel(rule keyload.RateRule, t *traffic.Traffic, topic partition.Topic, 
 		return model{}, err
 	}
 	m = model{client: topic.WithDefaults().Client, gaps: in.Gaps}
-	if err := checkDurations(in.Counted, d.Choice, d.deployedRemedy()); err != nil {
+	if err := cmp.Or(checkDurations(in.Counted, d.Choice, d.deployedRemedy()), checkLatency(in.Sample, &d)); err != nil {
 		return model{}, err
-	}
-	// In a queue, one record of 3 s delays far more than 200 separate records of 15 ms do. Only a whole trace shows the former.
-	if f, found := finding.Find(in.Counted.Findings, finding.CountedDurations); found && d.LatencyP99Seconds > 0 && (f.Count == 0 || !in.Whole) {
-		return model{}, finding.Invalid("Traffic.Keys", "use a trace at its own rate, or remove the latency target",
-			"the durations of this input do not show how long records wait behind a slow one")
 	}
 	records, size := in.Table.Total()
 	switch client := m.client; {
@@ -67,6 +64,35 @@ func newModel(rule keyload.RateRule, t *traffic.Traffic, topic partition.Topic, 
 		return model{}, err
 	}
 	return m.forSample(in.Sample, d), nil
+}
+
+// forGroup returns a model with the same estimate for another group of the topic. Invalid parameters yield a
+// [*finding.FieldError].
+func (m model) forGroup(topic partition.Topic, d Demand) (_ model, err error) {
+	if err := d.Complete(topic); err != nil {
+		return model{}, err
+	}
+	d.PeakRate, d.RecordBytes, d.HorizonYears = m.demand.PeakRate, m.demand.RecordBytes, m.demand.HorizonYears
+	if m.layoutToday, err = layoutToday(&d, m.client, m.Table); err != nil {
+		return model{}, err
+	}
+	return m.withDemand(d), cmp.Or(checkLatency(m.Sample, &d), d.checkRates())
+}
+
+// withDemand returns a model that shares the estimate and all that has been calculated from it.
+func (m model) withDemand(d Demand) model {
+	m.demand = &d
+	return m
+}
+
+// checkLatency refuses a latency target that the input cannot show.
+func checkLatency(s keyload.Sample, d *Demand) error {
+	// In a queue, one record of 3 s delays far more than 200 separate records of 15 ms do. Only a whole trace shows the former.
+	if f, found := finding.Find(s.Counted.Findings, finding.CountedDurations); found && d.LatencyP99Seconds > 0 && (f.Count == 0 || !s.Whole) {
+		return finding.Invalid("Traffic.Keys", "use a trace at its own rate, or remove the latency target",
+			"the durations of this input do not show how long records wait behind a slow one")
+	}
+	return nil
 }
 
 // forSample returns a model for the same topic, and scales the sample so that its busiest window has the rate to plan

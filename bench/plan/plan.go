@@ -41,6 +41,11 @@
 // peak rates at the planning horizon, which is after any growth. Utilisations and shares are fractions, so 0.8 is 80%. "Today"
 // means the topic and the group as they are now. "The target" is [Demand.Utilisation], which is 80% by default.
 //
+// # Several consumer groups
+//
+// If several groups read the topic, list them in [Demand.Groups]. The most demanding one decides the partitions and the routing,
+// and [Advice.ConsumerGroups] has a size for each.
+//
 // # After the plan
 //
 //   - [Advice.Limits] says what would have to happen for the plan to fail.
@@ -92,6 +97,7 @@ import (
 //     rollout (switch.go). The types whatIf, unfitOptions, warner, doubter, assumer, backtester, reviewer and tenantReviewer each
 //     answer one further question. The planner calls them in turn (planner.go).
 //
+// Several groups need all four jobs for one group (lead.go), and a short search for each of the others (follow.go).
 // A saved plan needs only the first job and the simulator (situation.go, apply.go), and the count for the writes alone only the
 // first two (writes.go). The weights and thresholds of the search are in the variable weights in cost.go, with their reasons.
 //
@@ -131,20 +137,25 @@ func Review(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 	return advise(ctx, t, topic, d, true)
 }
 
-// advise is the common part of [Advise] and [Review]. It marks an advice that assumes even load, because real keys can
-// only be less even.
+// advise is the common part of [Advise] and [Review].
 func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand, review bool) (_ *Advice, err error) {
 	defer fault.Recover(&err)
 	if ctx == nil {
 		return nil, finding.Invalid("ctx", "", "is missing")
 	}
+	if d.Groups != nil {
+		return adviseGroups(ctx, t, topic, d, review)
+	}
 	p, err := plannerFor(t, topic, d)
 	if err != nil {
 		return nil, err
 	}
-	if err := p.useOldKey(topic, d); err != nil {
-		return nil, err
-	}
+	return p.adviseFor(ctx, t, d, review)
+}
+
+// adviseFor is like advise, and adds the defaults that the given traffic and demand have needed. It marks an advice that assumes
+// even load, because real keys can only be less even.
+func (p *planner) adviseFor(ctx context.Context, t *traffic.Traffic, d Demand, review bool) (*Advice, error) {
 	a, err := p.advise(ctx, review)
 	if err != nil {
 		return nil, err
@@ -166,7 +177,11 @@ func plannerFor(t *traffic.Traffic, topic partition.Topic, d Demand) (*planner, 
 	if assumed {
 		t = assumedTraffic()
 	}
-	return newPlanner(t, topic, d)
+	p, err := newPlanner(t, topic, d)
+	if err != nil {
+		return nil, err
+	}
+	return p, p.useOldKey(topic, d)
 }
 
 // AssumedKeyCount is the number of equally busy keys that take the place of the traffic under [Demand.AssumeEvenLoad]. So many

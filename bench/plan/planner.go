@@ -19,6 +19,7 @@ type planner struct {
 	describer
 	old        *planner    // for Demand.OldKey; may be nil
 	backtester *backtester // nil without usable times
+	best       *remedy     // set by advise
 }
 
 // newPlanner returns a planner for traffic that is not nil. Invalid parameters yield a [*finding.FieldError].
@@ -27,7 +28,11 @@ func newPlanner(t *traffic.Traffic, topic partition.Topic, d Demand) (*planner, 
 	if err != nil {
 		return nil, err
 	}
-	return &planner{describer: describer{confirmer: newConfirmer(m, newBackground()), rollout: &rollout{model: m}}}, nil
+	return plannerOf(m, newBackground()), nil
+}
+
+func plannerOf(m model, b *background) *planner {
+	return &planner{describer: describer{confirmer: newConfirmer(m, b), rollout: &rollout{model: m}}}
 }
 
 func (p *planner) advise(ctx context.Context, review bool) (*Advice, error) {
@@ -58,6 +63,7 @@ func (p *planner) advise(ctx context.Context, review bool) (*Advice, error) {
 	if err != nil {
 		return nil, err
 	}
+	p.best = decided.best
 	for _, r := range decided.remedies {
 		if r == decided.best || review && r.simulated != nil { // Each back-test is another ranking, and only a review compares them.
 			r.backtest = p.backtester.backtest(ctx, r)
@@ -147,13 +153,7 @@ func (p *planner) advice(ctx context.Context, requested Demand, decided decision
 // describeTraffic sets the fields that do not depend on a plan.
 func (p *planner) describeTraffic(a *Advice) {
 	d, busiest := p.demand, p.Windows[0]
-	if d.Partitions > 0 {
-		today := p.present().today()
-		a.Today = &Baseline{
-			Partitions: d.Partitions, Consumers: p.groupSize(today), Threads: today.threadsEach(),
-			Remedy: d.deployedRemedy(), Utilisation: p.present().utilisation(today),
-		}
-	}
+	a.Today = p.baselineToday()
 	if p.RecordedInTime() {
 		a.Window = &Window{
 			Start: p.StartOf(busiest.Span), Seconds: float64(p.Width) / 1e9,
@@ -179,6 +179,19 @@ func (p *planner) describeTraffic(a *Advice) {
 	}
 	a.LatencyUnconfirmed = p.simulator().latencyUnconfirmed()
 	a.IgnoresKeys = p.client.IgnoresKey()
+}
+
+// baselineToday returns Advice.Today.
+func (p *planner) baselineToday() *Baseline {
+	d := p.demand
+	if d.Partitions == 0 {
+		return nil
+	}
+	today := p.present().today()
+	return &Baseline{
+		Partitions: d.Partitions, Consumers: p.groupSize(today), Threads: today.threadsEach(),
+		Remedy: d.deployedRemedy(), Utilisation: p.present().utilisation(today),
+	}
 }
 
 // oversized returns the largest key if it cannot be kept in order.

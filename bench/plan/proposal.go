@@ -193,7 +193,7 @@ func (p *planner) brokers(a allocation) *cluster.Report {
 	floats.Scale(perWindow/p.Sum.Rate*float64(p.Duration())/float64(p.Width), mean)
 	return p.demand.Cluster.Grow(a.partitions).Load(cluster.Traffic{
 		Peak: t.partitionRates(a), Mean: mean, MeanIsBound: d.PeakFactor == 0 && !s.CoversDay(),
-		Compacted: d.Compacted, LiveBytes: d.LiveBytes,
+		Compacted: d.Compacted, LiveBytes: d.LiveBytes, Groups: d.Readers,
 		Bytes: d.By == placement.Bytes || d.RecordBytes > 0, RetentionSeconds: d.RetentionSeconds,
 	})
 }

@@ -72,7 +72,7 @@ const maxConsumers = 1_000_000
 //
 // Existing returns a [*finding.FieldError] if the demand is invalid, or if there is no partition count.
 func Existing(topic partition.Topic, d Demand) (*Advice, error) {
-	d.Base, d.OldKey, d.Choice, d.To = nil, nil, "", 0
+	d.Base, d.OldKey, d.Groups, d.Choice, d.To = nil, nil, nil, "", 0
 	d.PerThread = d.PerThread || d.Threads > 1
 	if err := d.Complete(topic); err != nil {
 		return nil, err

@@ -54,7 +54,7 @@ func defineCheck(r *runner) action {
 		if err := r.conflict("base", "to", "to-client"); err != nil {
 			return nil, err
 		}
-		o.Args = r.args
+		o.Args, o.Command = r.args, r.commandLine()
 		result, err := o.Run(r.ctx)
 		if err != nil {
 			return nil, err

@@ -28,6 +28,7 @@ type option struct {
 	example      string // set if the flag is required
 	needs        string // another flag that must be set with this one
 	repeatable   bool
+	takesNames   bool // a Boolean flag can name the groups for which it is true, as in --allow-reorder=search
 	set          func(string) error
 	give         study.Flag // the same for any setup; nil unless the flag states a value of the setup
 }
@@ -127,7 +128,7 @@ func (o *option) libraryDefault(value any) {
 
 func (o *option) flag() cli.Flag {
 	switch {
-	case o.placeholder == "":
+	case o.placeholder == "" && !o.takesNames:
 		return &cli.BoolFlag{Name: o.names[0], Aliases: o.names[1:], Usage: o.usage}
 	case o.repeatable:
 		return &cli.StringSliceFlag{Name: o.names[0], Usage: o.usage, TakesFile: true}
@@ -256,7 +257,9 @@ func (l *typedLine) flagsFirst() ([]string, error) {
 			return nil, exit.Usagef("unknown flag %s", text)
 		case l.index(f.name) < i && !o.repeatable: // urfave/cli would silently drop the first value.
 			return nil, exit.Usagef("%s is given twice; give it once, with commas if it takes a list", text)
-		case o.placeholder == "" && f.hasValue && notBool != nil:
+		case o.takesNames && !f.hasValue:
+			text += "=true"
+		case o.placeholder == "" && f.hasValue && notBool != nil && !o.takesNames:
 			return nil, exit.Usagef("%s: %q is not true or false; give the flag without a value", text, f.value)
 		case o.placeholder != "" && !f.hasValue:
 			return nil, exit.Usagef("%s needs a value", text)

@@ -33,6 +33,7 @@ and keyspread's partitioners. The exit code is 3 if no option meets the target a
 
 Examples:
   keyspread plan --rate 5k/s --consumer-rate 1k/s
+  keyspread plan users=200k --rate 2k/s --processing-time billing=5ms,search=20ms
   keyspread plan keys=10k,top-key=1% -p 12 --consumers 6 --rate 7k/s --consumer-rate 1k/s --steps`,
 	define: definePlan,
 }
@@ -72,7 +73,7 @@ func (o *planOptions) flags(r *runner) {
 func limitFlags(r *runner) {
 	r.group = "Limits"
 	state(r, func(s *setup.Setup) *setup.Value[int] { return &s.To }, intRange(1, plan.MaxPartitions), "to N", "plan for exactly this partition count")
-	r.setting("recover OUTAGE/DRAIN", "30m/2h means that the consumers must catch up within 2h after an outage of 30m",
+	recovery := r.setting("recover OUTAGE/DRAIN", "30m/2h means that the consumers must catch up within 2h after an outage of 30m",
 		func(s *setup.Setup, text string) error {
 			first, second, _ := strings.Cut(text, "/")
 			outage, outageErr := parseSeconds(first)
@@ -84,16 +85,17 @@ func limitFlags(r *runner) {
 			s.Drain.Offer(drain, setup.FromFlag)
 			return nil
 		})
-	state(r, func(s *setup.Setup) *setup.Value[float64] { return &s.LatencyP99 }, parseSeconds, "latency-p99 TIME",
-		"99% of the records must be processed within this time")
+	r.byGroup(recovery)
+	r.byGroup(state(r, func(s *setup.Setup) *setup.Value[float64] { return &s.LatencyP99 }, parseSeconds, "latency-p99 TIME",
+		"99% of the records must be processed within this time"))
 	state(r, func(s *setup.Setup) *setup.Value[int] { return &s.MaxPartitions }, partitionCount, "max-partitions N",
 		"largest partition count to consider").libraryDefault(plan.MaxPartitions)
-	state(r, func(s *setup.Setup) *setup.Value[int] { return &s.MaxConsumers }, consumerCount, "max-consumers N",
-		"largest consumer group to allow")
-	state(r, func(s *setup.Setup) *setup.Value[int] { return &s.MaxThreads }, threadCount, "max-threads N",
-		"most threads that a plan may give a consumer, with --processing-time").libraryDefault(plan.DefaultMaxThreads)
-	state(r, func(s *setup.Setup) *setup.Value[bool] { return &s.AllowReorder }, strconv.ParseBool, "allow-reorder",
-		"allow options that give up order: salting the hot keys, and overflow, a partitioner that diverts the excess load of any key")
+	r.byGroup(state(r, func(s *setup.Setup) *setup.Value[int] { return &s.MaxConsumers }, consumerCount, "max-consumers N",
+		"largest consumer group to allow"))
+	r.byGroup(state(r, func(s *setup.Setup) *setup.Value[int] { return &s.MaxThreads }, threadCount, "max-threads N",
+		"most threads that a plan may give a consumer, with --processing-time")).libraryDefault(plan.DefaultMaxThreads)
+	r.byGroup(state(r, func(s *setup.Setup) *setup.Value[bool] { return &s.AllowReorder }, strconv.ParseBool, "allow-reorder",
+		"allow options that give up order: salting the hot keys, and overflow, a partitioner that diverts the excess load of any key")).takesNames = true
 	state(r, func(s *setup.Setup) *setup.Value[plan.Choice] { return &s.Choice }, oneOf(plan.Choices()...), "choice NAME",
 		"plan this option instead of the cheapest: "+joinNames(plan.Choices())+"; no-key sends the records with a null key")
 }

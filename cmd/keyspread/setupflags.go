@@ -2,7 +2,9 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/metrics"
@@ -51,6 +53,22 @@ func state[T any](r *runner, value func(*setup.Setup) *setup.Value[T], parse fun
 	})
 }
 
+// byGroup lets a flag of the setup give each consumer group a value of its own, as in billing=5ms,search=20ms.
+func (r *runner) byGroup(o *option) *option {
+	one := o.give
+	o.give = func(s *setup.Setup, text string) error { return s.StateByGroup(o.names[0], o.withValues(text), one) }
+	o.set = func(text string) error { return o.give(r.setup, text) }
+	return o
+}
+
+// withValues turns the names in a Boolean flag into a list of values. Any other text stays as it is.
+func (o *option) withValues(text string) string {
+	if _, err := strconv.ParseBool(text); !o.takesNames || err == nil || strings.Contains(text, "=") {
+		return text
+	}
+	return strings.ReplaceAll(text, ",", "=true,") + "=true"
+}
+
 // setupFlags declares the flags for the traffic, the topic and the group. The flag for the partitions is declared by the function,
 // because only some commands compare several counts.
 func (r *runner) setupFlags(partitions func()) {
@@ -66,6 +84,9 @@ func (r *runner) setupFlags(partitions func()) {
 		"mean size of a record, such as 1kB, which converts between records and bytes")
 	r.flag("ordered-by FIELD", "field whose records must stay in order, or none (default: the key); to compare several keys, give --key A,B",
 		func(text string) (err error) {
+			if strings.Contains(text, "="+setup.NoOrder) {
+				return r.setup.StateByGroup("ordered-by", text, stateOrderOfGroup)
+			}
 			r.setup.OrderedBy, err = nonEmpty(text)
 			r.setup.Unordered.Offer(text == setup.NoOrder, setup.FromFlag)
 			return err
@@ -92,6 +113,15 @@ func (r *runner) setupFlags(partitions func()) {
 	r.consumerFlags()
 }
 
+// stateOrderOfGroup offers one value of a list such as audit=none. The groups share the key, so only one field can have its order.
+func stateOrderOfGroup(s *setup.Setup, field string) error {
+	if field != setup.NoOrder {
+		return errors.New("a list can only name the groups that need no order, as in audit=none; the others keep that of the key")
+	}
+	s.Unordered.Offer(true, setup.FromFlag)
+	return nil
+}
+
 func (r *runner) rateFlags() {
 	state(r, func(s *setup.Setup) *setup.Value[setup.Rate] { return &s.Rate }, setup.ParseRate, "rate RATE",
 		"peak rate of the topic, in records (5k/s) or bytes (40MB/s) (default: from the input's timestamps)")
@@ -101,12 +131,14 @@ func (r *runner) rateFlags() {
 const peakFactorUsage = "if --rate is a mean, such as 50M/day: the peak is F times that"
 
 func (r *runner) consumerFlags() {
+	first := len(r.options)
 	r.setting("consumer-rate RATE", "the most that one consumer can process, with all its threads, in records (10k/s) or bytes (20MB/s)",
 		func(s *setup.Setup, text string) error {
 			rate, err := setup.ParseRate(text)
 			return cmp.Or(err, s.StateSpeed(setup.Speed{Rate: rate.Rate, Text: text}))
 		})
-	r.setting("processing-time TIME", "mean time that one thread needs for a record, such as 5ms; instead of --consumer-rate",
+	r.setting("processing-time TIME", "mean time that one thread needs for a record, such as 5ms, instead of --consumer-rate; for several groups, "+
+		"this and the other flags of this section take names, as in billing=5ms,search=20ms",
 		func(s *setup.Setup, text string) error {
 			seconds, err := parseSeconds(text)
 			return cmp.Or(err, s.StateSpeed(setup.Speed{Rate: units.Rate{PerSecond: 1 / seconds}, OfThread: true, Waits: true, Text: text}))
@@ -125,8 +157,11 @@ func (r *runner) consumerFlags() {
 	state(r, func(s *setup.Setup) *setup.Value[float64] { return &s.Target }, positive(units.ParseShare), "utilisation,utilization SHARE",
 		"the target: the highest load that a consumer or partition should have, against its capacity").
 		libraryDefault(units.FormatLimit(metrics.UtilisationLimit))
-	state(r, func(s *setup.Setup) *setup.Value[string] { return &s.GroupName }, nonEmpty, "group NAME",
-		"consumer group of a live topic, which gives the consumers and their speed")
+	for _, o := range r.options[first:] {
+		r.byGroup(o)
+	}
+	state(r, func(s *setup.Setup) *setup.Value[[]string] { return &s.Selected }, setup.ParseGroups, "group NAME,...",
+		"select consumer groups: live ones, which give their size and speed, or those that a plan or the flags above name")
 	state(r, func(s *setup.Setup) *setup.Value[time.Duration] { return &s.Observe }, units.ParseDuration, "observe TIME", observeUsage).
 		libraryDefault(units.Duration(setup.UsualWatch))
 }

@@ -128,6 +128,9 @@ func (f *finder) ofFactor(c metrics.Change, b metrics.Bottleneck, s Sender) metr
 			search.slope = search.at(1) * s.Rate / f.Rate
 		}
 		search.most = 1 + farAway*f.Rate/search.at(1)/s.Rate
+		if s.Quota > 0 { // Any further records wait in the producers.
+			search.most = min(search.most, s.Quota/s.Rate)
+		}
 	}
 	at := func(level float64) *float64 {
 		if factor, found := search.reach(level); found {
@@ -188,11 +191,13 @@ func (f *finder) ofSender(c metrics.Change, s Sender) (list metrics.Limits) {
 		l.Name, l.Planned, l.Overload = s.Name, s.Rate, &s.Quota
 		list = append(list, l)
 	}
-	if s.Quota > 0 && s.Rate >= s.Quota { // Any further records wait in the producers.
+	if s.Quota > 0 && s.Rate >= s.Quota {
 		return list
 	}
 	l := f.ofFactor(c, metrics.BusiestConsumer, s)
-	list = append(list, l)
+	if l.Target != nil || s.Quota == 0 { // Otherwise the quota says it all.
+		list = append(list, l)
+	}
 	farthest := l.Multiple(cmp.Or(l.Overload, l.Target))
 	if f.WriteTarget > 0 && farthest > 1 && f.load(Change{What: c, Factor: farthest}, metrics.BusiestPartition) > 1 {
 		list = append(list, f.ofFactor(c, metrics.BusiestPartition, s))

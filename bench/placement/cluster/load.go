@@ -13,6 +13,7 @@ type Traffic struct {
 	Bytes            bool        // the rates are in bytes/s instead of records/s
 	RetentionSeconds float64     // 0 if unknown
 
+	Groups      int     // the consumer groups that read every record; the default is 1
 	MeanIsBound bool    // Mean is from a busy period, so the real mean may be lower
 	Compacted   bool    // cleanup.policy includes compact
 	LiveBytes   float64 // size of the latest record of every key, or 0 if unknown; needs Compacted and Bytes
@@ -37,15 +38,16 @@ func (t Traffic) disk(partition int) (size, live float64, atMost bool) {
 
 // A Report gives the load on each broker.
 type Report struct {
-	Topic           string   `json:"topic,omitempty"` // the topic's name; empty if unknown
-	Partitions      int      `json:"partitions"`      // partition count of the topic
-	Assumed         int      `json:"assumed"`         // partitions whose placement is assumed; see Assignment.Grow
-	Offline         int      `json:"offline"`         // partitions without a leader, which have no network traffic
-	UnderReplicated int      `json:"underReplicated"` // other partitions with a replica outside the ISR
-	Bytes           bool     `json:"bytes"`           // network and disk are in bytes instead of records
-	LeaderImbalance float64  `json:"leaderImbalance"` // most leaders on a broker / mean; 0 without leaders
-	Brokers         []Broker `json:"brokers"`         // busiest first: by NetworkOut, LeaderShare, then Leaders
-	WorstFailure    *Failure `json:"worstFailure"`    // nil with a single broker or without leaders
+	Topic           string   `json:"topic,omitempty"`  // the topic's name; empty if unknown
+	Partitions      int      `json:"partitions"`       // partition count of the topic
+	Assumed         int      `json:"assumed"`          // partitions whose placement is assumed; see Assignment.Grow
+	Offline         int      `json:"offline"`          // partitions without a leader, which have no network traffic
+	UnderReplicated int      `json:"underReplicated"`  // other partitions with a replica outside the ISR
+	Bytes           bool     `json:"bytes"`            // network and disk are in bytes instead of records
+	Groups          int      `json:"groups,omitempty"` // the consumer groups in Broker.NetworkOut, if there are several
+	LeaderImbalance float64  `json:"leaderImbalance"`  // most leaders on a broker / mean; 0 without leaders
+	Brokers         []Broker `json:"brokers"`          // busiest first: by NetworkOut, LeaderShare, then Leaders
+	WorstFailure    *Failure `json:"worstFailure"`     // nil with a single broker or without leaders
 	// Placements is nil unless Assumed is positive. Brokers and WorstFailure are then for only one possible placement.
 	Placements *Placements `json:"placements,omitempty"`
 }
@@ -58,7 +60,7 @@ type Broker struct {
 	Replicas    int     `json:"replicas"`              // includes the leaders
 	LeaderShare float64 `json:"leaderShare,omitempty"` // share of Traffic.Mean in the partitions that it leads
 	NetworkIn   float64 `json:"networkIn,omitempty"`   // per second, from producers and leaders
-	NetworkOut  float64 `json:"networkOut,omitempty"`  // per second, to followers and one consumer group
+	NetworkOut  float64 `json:"networkOut,omitempty"`  // per second, to followers and the consumer groups
 	Disk        float64 `json:"disk,omitempty"`        // retained by all its replicas
 	Live        float64 `json:"live,omitempty"`        // the part of Disk that compaction keeps; 0 if unknown
 	DiskAtMost  bool    `json:"diskAtMost,omitempty"`  // Disk is a bound, for lack of the mean rate or the live data
@@ -77,6 +79,9 @@ func (a *Assignment) Load(t Traffic) *Report {
 	r := &Report{
 		Topic: a.Topic, Partitions: len(a.Partitions), Assumed: a.assumed, Offline: a.offline(),
 		Bytes: t.Bytes, Brokers: a.brokers(t),
+	}
+	if t.Groups > 1 {
+		r.Groups = t.Groups
 	}
 	for _, p := range a.Partitions {
 		if p.Leader != NoLeader && len(p.ISR) < len(p.Replicas) {
@@ -161,8 +166,8 @@ func (a *Assignment) brokers(t Traffic) []Broker {
 		for _, rates := range t.Peak {
 			out := 0.0
 			for _, i := range led[id] {
-				// The leader sends one copy to each follower and one to the consumer group.
-				out += rates[i] * float64(len(a.Partitions[i].ISR))
+				// The leader sends one copy to each follower and one to each consumer group.
+				out += rates[i] * float64(len(a.Partitions[i].ISR)-1+max(1, t.Groups))
 			}
 			b.NetworkIn = max(b.NetworkIn, sum(rates, inSync[id]))
 			b.NetworkOut = max(b.NetworkOut, out)

@@ -18,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/textfile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/reports/document"
 )
@@ -29,6 +30,8 @@ type Request struct {
 	Args             []string    // contracts and at most one INPUT; the first is a contract
 	Base             string      // an earlier file or git revision to compare with; may be empty
 	Topic            string      // if not empty, the only one to check
+
+	Command words.CommandLine // for the commands that try the limits
 
 	// Annotate receives the mistake in an invalid contract as a failed check, so that CI can show it at its line.
 	Annotate func(*document.Document) error
@@ -161,8 +164,16 @@ func (o *Request) check(ctx context.Context, t *contract.TopicChange, sample *se
 	}
 	var keys *keytable.Table
 	if sample != nil {
-		if options.Situation, err = situationOf(ctx, *sample, c); err != nil {
-			return nil, err
+		for _, group := range sample.Groups() {
+			now, err := situationOf(ctx, *group, c)
+			switch {
+			case err != nil:
+				return nil, err
+			case options.Situation == nil:
+				options.Situation = now
+			default:
+				options.OtherGroups = append(options.OtherGroups, now)
+			}
 		}
 		// The verdict takes the findings that apply to its contract, and no others are shown.
 		options.Input, options.Premise, keys = sample.Input.Input, sample.Input.Premise, sample.Input.Traffic.Keys
@@ -175,6 +186,9 @@ func (o *Request) check(ctx context.Context, t *contract.TopicChange, sample *se
 	verdict := t.Check(keys, options)
 	if sample != nil {
 		verdict.Input = input.Name(sample.Source.Path)
+	}
+	if c.IsPlan() && o.Partitions == 0 && o.Client == nil {
+		verdict.Trial = words.CommandLine{Words: words.NonEmpty([]string{c.Name, o.sample}), Flags: o.Command.Flags}
 	}
 	return verdict, nil
 }

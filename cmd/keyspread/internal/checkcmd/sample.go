@@ -90,7 +90,7 @@ func loadFlag(s *setup.Setup) string {
 			return name
 		}
 	}
-	if s.GroupName.Stated() || s.Observe.Stated() {
+	if s.Selected.Stated() || s.Observe.Stated() {
 		return "group"
 	}
 	return ""

@@ -62,24 +62,24 @@ func View(flags remedy.Flags, s *Result) *document.Document {
 			} else if names[v] != v.Topic {
 				r.Message = v.Contract + ": " + r.Message
 			}
-			check := document.Check{Subject: names[v], Rule: r.Rule, Message: r.Message, File: v.Contract, Line: r.Line}
+			check := document.Check{Subject: names[v], Rule: r.Title(), Message: r.Message, File: v.Contract, Line: r.Line}
 			result := "pass"
 			if r.Blocked {
 				check.Status, result = document.Skipped, "unknown"
 			} else if !r.Passed {
 				check.Status, result = document.Failed, "FAIL"
-				failed = append(failed, r.Rule)
+				failed = append(failed, r.Title())
 			}
 			d.Checks = append(d.Checks, check)
 			table := t
 			if slices.Contains(unchanged, v) && (v.NoKeys || r.Rule == contract.RuleChange) && r.Passed {
 				table = rest
 			}
-			table.Add(cell.Text("topic", v.Topic).If(len(s.Verdicts) > 1), cell.Text("rule", r.Rule), cell.Text("result", result),
+			table.Add(cell.Text("topic", v.Topic).If(len(s.Verdicts) > 1), cell.Text("rule", r.Title()), cell.Text("result", result),
 				cell.Text("details", r.Message))
 			csv.Add(
 				cell.Text("topic", v.Topic), cell.Text("client", v.Client), cell.Count("partitions", v.Partitions),
-				cell.Text("rule", r.Rule),
+				cell.Text("rule", r.Title()),
 				cell.Number("limit", r.Limit), cell.Number("observed", r.Observed), cell.Text("unit", r.Unit),
 				cell.Text("allowed", strings.Join(r.Allowed, " ")), cell.Bool("passed", r.Passed),
 				cell.Text("message", r.Message),
@@ -107,6 +107,7 @@ func View(flags remedy.Flags, s *Result) *document.Document {
 			commands := contract.TerraformCommands(f.Other)
 			d.Steps = []document.Step{{Action: "check-terraform", Text: "Check Terraform's topics.", Properties: commands}}
 		}
+		addLimits(d, v, len(s.Verdicts) > 1)
 		checkDetails(d, v)
 	}
 	noteAssumedClients(d, slices.DeleteFunc(slices.Clone(s.Verdicts), func(v *contract.Verdict) bool {

@@ -66,6 +66,8 @@ type Options struct {
 
 	// Situation, if set, is what the utilisation rule judges. The default is a plan file's own plan, as it starts.
 	Situation *Situation
+	// OtherGroups are the situations of any further consumer groups, each of which gets that rule too.
+	OtherGroups []*Situation
 }
 
 // Check evaluates the contract's rules after applying any proposal in o. The keys must be in the
@@ -112,11 +114,15 @@ type checker struct {
 	baseline       *Baseline
 	simulation     *Simulation
 	situation      *Situation // nil unless the utilisation rule applies
+	otherGroups    []*Situation
 }
 
 func newChecker(c *Contract, keys *keytable.Table, o Options) *checker {
 	k := &checker{Contract: c, keys: cmp.Or(keys, new(keytable.Table)), baseline: o.Baseline, simulation: o.Simulation}
 	k.situation = c.situationOf(o)
+	for _, o.Situation = range o.OtherGroups {
+		k.otherGroups = append(k.otherGroups, c.situationOf(o))
+	}
 	k.traffic = &traffic.Traffic{Keys: k.keys}
 	if o.Input != nil {
 		k.traffic = o.Input.Traffic
@@ -196,7 +202,8 @@ func (k *checker) check(sampled bool) *Verdict {
 		k.verdict.Clients = k.compareClients()
 		k.findBursts()
 		k.evaluate(func() *RuleResult { return placed })
-		k.evaluate(k.utilisation, k.maxImbalance, k.maxKeyShare, k.minDistinctKeys, k.enoughKeys)
+		k.evaluateGroups()
+		k.evaluate(k.maxImbalance, k.maxKeyShare, k.minDistinctKeys, k.enoughKeys)
 	}
 	k.evaluate(k.allowedGrowth)
 	if sampled {

@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
@@ -283,86 +282,3 @@ func (c *Contract) decodePartial(d *config.Document) error {
 	c.Acknowledged = file.Acknowledged
 	return err
 }
-
-// readPlan reads the routing and the demand of a plan file.
-func (c *Contract) readPlan(text []byte) error {
-	var file struct {
-		deploy.Plan
-		Parameters  plan.Demand
-		Need        plan.Need
-		Window      *plan.Window
-		Today       *plan.Baseline
-		AssumedKeys bool
-		Source      *PlanInput
-		Setup       struct{ Flags struct{ Rate string } }
-		Groups      []struct {
-			Name    string
-			Planned bool
-		}
-		Plans []struct {
-			Choice, Keeps                                    plan.Choice
-			Consumers, ConsumersToday, Threads, ThreadsToday int
-			Headroom                                         *plan.Headroom
-			Schedule                                         []plan.Stage
-			UtilisationLimit                                 float64
-			Feasible                                         bool
-			Wait                                             *plan.Wait
-			Fit                                              *plan.Fit
-			Containment                                      *plan.Containment
-			Quotas                                           *metrics.Quotas
-			UnthrottledRate                                  float64
-		}
-	}
-	err := json.Unmarshal(text, &file)
-	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok { // Its text has the Go type.
-		return fmt.Errorf("%s must not be a JSON %s", wrong.Field, wrong.Value)
-	} else if err != nil {
-		return err
-	}
-	if file.Partitions == 0 {
-		return errors.New("the plan has no routing")
-	}
-	if err := migratePlan(text, &file.Plan, &file.Parameters); err != nil {
-		return err
-	}
-	c.Topic = cmp.Or(file.Topic, c.Topic) // Producers read only this name, so users correct only this one.
-	c.Input, c.GivenRate = file.Source, file.Setup.Flags.Rate
-	for _, g := range file.Groups {
-		if g.Planned {
-			c.Group = g.Name
-		}
-	}
-	c.before = file.Parameters.Partitions
-	c.joined = file.Parameters.Joined
-	if file.Parameters.Compacted {
-		c.cleanup = compacts
-	}
-	if file.Routes() {
-		c.Routing = &file.Plan
-		if err := file.Check(); err != nil {
-			return err
-		}
-	}
-	if len(file.Plans) == 0 || file.Plans[0].Consumers < 1 {
-		return nil // The file was written by hand.
-	}
-	saved := file.Plans[0]
-	best := &plan.Proposal{
-		Choice: todaysChoice(saved.Choice, plan.Partitions), Keeps: saved.Keeps,
-		UtilisationLimit: saved.UtilisationLimit, Headroom: saved.Headroom, Schedule: saved.Schedule,
-		Feasible: saved.Feasible, Wait: saved.Wait,
-		Fit: saved.Fit, Containment: saved.Containment, Quotas: saved.Quotas, UnthrottledRate: saved.UnthrottledRate,
-		Consumers: saved.Consumers, ConsumersToday: saved.ConsumersToday, Threads: saved.Threads, ThreadsToday: saved.ThreadsToday,
-	}
-	c.advice = &plan.Advice{
-		Demand: file.Parameters, Need: file.Need, Window: file.Window, Today: file.Today, AssumedKeys: file.AssumedKeys,
-		Plans: []*plan.Proposal{best}, Routing: &file.Plan,
-	}
-	return nil
-}
-
-// IsPlan reports whether the contract is that of a saved plan with a recommendation, so that it has an [Contract.Advice].
-func (c *Contract) IsPlan() bool { return c.advice != nil }
-
-// Advice returns what a plan file has of its recommendation, or nil for any other contract.
-func (c *Contract) Advice() *plan.Advice { return c.advice }

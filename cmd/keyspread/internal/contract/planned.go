@@ -61,6 +61,21 @@ func ForPlan(name string, today partition.Topic, t *traffic.Traffic, a *plan.Adv
 	return c
 }
 
+// evaluateGroups runs the utilisation rule for each consumer group.
+func (k *checker) evaluateGroups() {
+	first := k.situation
+	for _, k.situation = range append([]*Situation{first}, k.otherGroups...) {
+		k.evaluate(func() *RuleResult {
+			r := k.utilisation()
+			if r != nil {
+				r.Group = k.situation.Advice.Demand.Group
+			}
+			return r
+		})
+	}
+	k.situation = first
+}
+
 // utilisation judges the load that the sample puts on the consumers of the situation.
 func (k *checker) utilisation() *RuleResult {
 	if k.situation == nil {

@@ -2,6 +2,7 @@ package contract
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -38,6 +39,7 @@ type Verdict struct {
 	Growth      []Growth          `json:"growth"`           // allowed and proposed counts, ascending
 	Clients     []ClientResult    `json:"clients"`          // allowed and proposed other clients
 	Change      *Change           `json:"change,omitempty"` // nil without a baseline
+	Trial       words.CommandLine `json:"-"`                // the arguments and flags with which the limits were found; zero unless a simulation takes those
 	Findings    []finding.Finding `json:"-"`
 	Premise     words.Premise     `json:"-"` // zero without a sample
 }
@@ -54,6 +56,7 @@ type RuleResult struct {
 	Line     int      `json:"line"`              // line of the rule in the contract file
 
 	// Only the utilisation rule sets these, to what it has judged. Rate is today's peak of the whole topic.
+	Group      string  `json:"group,omitempty"` // empty unless the topic has several
 	Rate       float64 `json:"rate,omitempty"`
 	RateUnit   string  `json:"rateUnit,omitempty"` // records/s or bytes/s
 	Partitions int     `json:"partitions,omitempty"`
@@ -66,6 +69,14 @@ type RuleResult struct {
 	Keys    []partition.Name `json:"keys,omitempty"`
 
 	beforeKeys []string // the words before each of the Keys
+}
+
+// Title returns the name of the rule, with that of its group if there are several.
+func (r RuleResult) Title() string {
+	if r.Group == "" {
+		return r.Rule
+	}
+	return fmt.Sprintf("%s (%s)", r.Rule, r.Group)
 }
 
 // mention continues the message with some words, and then a key.
@@ -94,7 +105,7 @@ func (v *Verdict) withdrawIfBlocked() {
 	for i, r := range v.Rules {
 		if r.Passed {
 			v.Rules[i] = RuleResult{
-				Rule: r.Rule, Limit: r.Limit, Unit: r.Unit, Allowed: r.Allowed, Line: r.Line,
+				Rule: r.Rule, Group: r.Group, Limit: r.Limit, Unit: r.Unit, Allowed: r.Allowed, Line: r.Line,
 				Blocked: true, Message: "The sample cannot decide this rule.",
 			}
 		}

@@ -24,8 +24,6 @@ const (
 	// BusierThanPlanned means that the topic received the rate Value, but the plan assumes a peak of Limit.
 	// The Variant is [peakFromMean] if that peak comes from a mean rate.
 	BusierThanPlanned finding.Code = "busier-than-planned"
-	// Unserved means that no number of consumers with the rate Value is enough for a plan that is for another group.
-	Unserved finding.Code = "unserved-group"
 )
 
 // peakFromMean is the variant of [BusierThanPlanned] in which the plan's peak is a mean rate times a peak factor.

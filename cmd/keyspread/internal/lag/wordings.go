@@ -55,11 +55,4 @@ var wordings = words.Table{
 			},
 		},
 	},
-	Unserved: {
-		Harm: document.Disruption,
-		Risk: "The plan is too small for group {{.Subject}}, whose consumers process {{rate .Value}}.",
-		Remedies: []remedy.Remedy{
-			{Text: "plan for that group with --group, and take the higher partition count", Flag: "group"},
-		},
-	},
 }

@@ -3,11 +3,13 @@ package plancmd
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strconv"
 
 	"github.com/keyspread/keyspread/bench/placement/cluster"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
@@ -78,4 +80,13 @@ func (o *Request) decodeHotKeys() {
 			}
 		}
 	}
+}
+
+// runningGroups returns the number of groups that the brokers send each record to: those that flags or a plan describe, and the
+// live ones that have not stopped.
+func (o *Request) runningGroups() int {
+	running := slices.DeleteFunc(slices.Clone(o.Live.Readers), func(name string) bool {
+		return slices.ContainsFunc(o.Live.All, func(g *lag.Group) bool { return g.Name == name && !g.Share && g.Readers(o.Live.Topic) == 0 })
+	})
+	return len(slices.Compact(slices.Sorted(slices.Values(slices.Concat(running, o.GroupNames())))))
 }

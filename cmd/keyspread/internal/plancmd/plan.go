@@ -16,7 +16,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
@@ -238,10 +237,7 @@ func (o *Request) publish(a *plan.Advice) (*File, error) {
 	a.AddFindings(o.Findings...) // A doubt from reading the input can block the plan too.
 	o.Findings = nil             // The advice has them, in the order of their importance for the plan.
 	o.checkScan(a)
-	planned, err := o.plannedGroups(a)
-	if err != nil {
-		return nil, err
-	}
+	planned := o.plannedGroups(a)
 	best := a.Plans[0]
 	file := &File{
 		Schema: deploy.Schema, Topic: o.Name.V, Input: input.Name(o.Source.Path), Basis: "simulated", Advice: a,
@@ -251,6 +247,7 @@ func (o *Request) publish(a *plan.Advice) (*File, error) {
 	file.StatedRate = o.Rate.Stated() && (o.Plan == nil || o.Plan.Deployed.PeakFactor == 0)
 	file.ScaledToBase = o.Plan != nil && !o.Rate.Stated() && a.Demand.PeakRate == o.Plan.Deployed.PeakRate && a.Window != nil && a.Window.Scaled
 	a.Assumptions = o.assumptions(a)
+	file.Ordered = orderedGroups(o.demand.Groups)
 	file.markGenerated(o.traffic)
 	o.addOrderOfKey(file)
 	if !best.Feasible {
@@ -278,6 +275,19 @@ func (o *Request) publish(a *plan.Advice) (*File, error) {
 	return file, nil
 }
 
+// orderedGroups returns [File.Ordered].
+func orderedGroups(groups []plan.Group) (names []string) {
+	for _, g := range groups {
+		if !g.AllowReorder && !g.AllowSalting && !g.Unordered {
+			names = append(names, g.Name)
+		}
+	}
+	if len(names) == len(groups) {
+		return nil
+	}
+	return names
+}
+
 // assumptions returns the defaults behind an advice, with those of the input.
 func (o *Request) assumptions(a *plan.Advice) []finding.Assumption {
 	if o.Input == nil {
@@ -303,32 +313,29 @@ func (o *Request) premise(a *plan.Advice) words.Premise {
 	return p
 }
 
-// plannedGroups returns the groups with the consumers that each needs under the first plan. It adds the doubts that
-// their measurements raise to the advice.
-func (o *Request) plannedGroups(a *plan.Advice) (steps.Groups, error) {
+// plannedGroups returns the live groups with the consumers that each has under the first plan. It adds the doubts that their
+// measurements raise to the advice.
+func (o *Request) plannedGroups(a *plan.Advice) steps.Groups {
 	result := o.measuredGroups()
 	for _, g := range result.All {
-		g.Consumers = g.Readers
-		switch capacity := g.Capacity(o.Live.Topic); {
+		own := a
+		if a.ConsumerGroups != nil {
+			own, g.Planned = a.ForGroup(g.Name), g.Name == a.Demand.Group
+		}
+		isPlanned := own != nil && (g.Planned || a.ConsumerGroups != nil)
+		switch {
 		case !a.Plans[0].Feasible:
-			g.Consumers = 0
-		case g.Planned:
-			g.Consumers = a.Plans[0].Consumers
-		case capacity > 0 && a.Demand.By == placement.Records:
-			n, err := a.ConsumersFor(o.traffic, o.topic, capacity, g.Readers)
-			if err != nil {
-				return result, err
-			}
-			g.Consumers = n
-			if n == 0 {
-				a.AddFindings(finding.Finding{Code: lag.Unserved, Subject: g.Name, Value: capacity})
-			}
+		case isPlanned:
+			g.Consumers = own.Plans[0].Consumers
+		default:
+			g.Consumers = g.Readers
+		}
+		if g.Planned {
+			result.Measured = result.Measured && a.ConsumerGroups == nil || a.Demand.MeasuredRate
+			a.AddFindings(g.Doubts(a, o.Live.Topic, result.Measured)...)
 		}
 	}
-	if o.Live.Planned != nil {
-		a.AddFindings(o.Live.Planned.Doubts(a, o.Live.Topic, result.Measured)...)
-	}
-	return result, nil
+	return result
 }
 
 // measuresThroughput reports whether nothing states how fast a consumer is.

@@ -42,7 +42,10 @@ func (o *Request) read(ctx context.Context) error {
 		}
 	}
 	o.demand = o.Demand()
-	o.demand.Cluster, o.demand.OldKey = o.cluster, o.oldKey
+	o.demand.Cluster, o.demand.OldKey, o.demand.Groups = o.cluster, o.oldKey, o.PlannedGroups()
+	if readers := o.runningGroups(); readers > 1 {
+		o.demand.Readers = readers
+	}
 	return o.Reader.CheckUnused()
 }
 

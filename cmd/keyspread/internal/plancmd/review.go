@@ -94,8 +94,10 @@ func (v review) opening() *document.Document {
 		return d
 	}
 	d.Decision, d.Facts = decision{v.planView}.decide()
+	several{v.planView}.add(d)
 	limits{v.planView}.add(d)
 	schedule{v.planView}.add(d)
+	several{v.planView}.addSchedules(d)
 	d.Charts = charts{v.planView}.named(reports.Load)
 	d.Basis = words.Paragraph("The figures are simulated.", d.Basis, "Producers write records to partitions, and consumers are the workers that "+
 		"process them. Records with one key, such as a customer, share a partition and so stay in order. A hot key has much of the traffic. "+

@@ -27,7 +27,7 @@ func (v decision) decide() (*document.Decision, []document.Fact) {
 		change := rollout(v).to(v.best)
 		a, p := answer(v), change.To
 		d.Action = words.Paragraph(a.repair(), stated(v).verdict(), a.hashing(p), v.recommendation(p))
-		if text := words.Paragraph(append([]string{routingOf(p), spare(p), schedule(v).firstLasts(p)}, a.conditions()...)...); text != "" {
+		if text := words.Paragraph(append([]string{routingOf(p), a.spare(p), schedule(v).firstLasts(p)}, a.conditions()...)...); text != "" {
 			how = []document.Fact{{Label: "Details", Text: text}}
 		}
 		if v.grows(p) {
@@ -56,6 +56,8 @@ func (v decision) recommendation(p *plan.Proposal) string {
 	switch needless := a.whatWouldDo(p); {
 	case v.grows(p) && (routingOf(p) == "" || needless != ""):
 		return words.Paragraph(needless, a.growth(p))
+	case v.Demand.Group != "" && routingOf(p) != "":
+		return words.Paragraph(fmt.Sprintf("Use %s.", routing), a.size(p))
 	case routingOf(p) == "":
 		return a.size(p)
 	case v.grows(p):

@@ -6,12 +6,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
@@ -23,7 +25,7 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 	s := steps.NewSite(o.Reader.Options().Topics.Connection, o.Name, read.Input, o.Library.V)
 	s.PlanFile, s.Producer = o.Output, o.Command.Value("client")
 	if a.Demand.MeasuredRate {
-		s.Stated = o.Command.Without("output", "format", "figures", "chart") + o.measuredFlags()
+		s.Stated = o.withMeasured("output", "format", "figures", "chart")
 	}
 	if a.Plans[0].Obstacle == plan.TooSlow { // A refusal cannot be simulated, so the commands first plan without the target.
 		s.QuickerClients = o.repeatCommand(a, "latency-p99") + " -o trial.json && keyspread simulate trial.json " +
@@ -59,7 +61,8 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 	if s.Unnamed { // Producers and check apply a plan only to the topic that it names.
 		s.Save = fmt.Sprintf("%s --topic %s -o %s", o.repeatCommand(a, "topic"), s.Topic, words.ShellQuote(s.PlanFile))
 	}
-	if !o.GroupName.Known() { // The steps concern every group, and not only a selected one.
+	s.Readers = o.Live.Readers
+	if !o.Selected.Known() { // The steps concern every group, and not only a selected one.
 		for _, g := range o.Live.All {
 			if g.HasOffsets() && !g.Share { // Otherwise kafka-consumer-groups.sh has no lag to show.
 				s.Groups = append(s.Groups, g.Name)
@@ -171,22 +174,36 @@ func (o *Request) repeatCommand(a *plan.Advice, without ...string) string {
 		without = append(without, "max-partitions")
 		limit = fmt.Sprint(" --max-partitions ", a.Plans[0].Partitions)
 	}
-	command := o.Command.Without(append(without, "observe", "since", "until")...) + o.periodFlags() + o.measuredFlags() + limit
-	if o.Live.Planned != nil && o.Live.Planned.Assignor != "" && !o.Assignor.Stated() {
+	command := o.withMeasured(append(without, "observe", "since", "until")...) + o.periodFlags() + limit
+	if o.Live.Planned != nil && o.Live.Planned.Assignor != "" && !o.Assignor.Stated() && a.ConsumerGroups == nil {
 		command += " --assignor " + string(o.Live.Planned.Assignor)
 	}
 	return command + " --observe 0s"
 }
 
-// measuredFlags states a measured throughput, and the group that the plan is for. Each flag follows a space.
-func (o *Request) measuredFlags() (flags string) {
-	if o.demand.MeasuredRate {
-		flags = fmt.Sprintf(" --consumer-rate %s/s", strconv.FormatFloat(o.demand.ConsumerRate, 'f', -1, 64))
+// withMeasured returns the command without the named flags. It also states each measured throughput, and the groups that the
+// plan is for.
+func (o *Request) withMeasured(without ...string) string {
+	var rates, names []string
+	for _, own := range o.Groups() {
+		rate := strconv.FormatFloat(own.Speed.V.PerSecond, 'f', -1, 64) + "/s"
+		if o.demand.Groups != nil {
+			rate = own.Subject + "=" + rate
+		}
+		if own.Speed.V.Measured {
+			rates = append(rates, rate)
+		}
+		names = append(names, cmp.Or(own.Subject, cmp.Or(own.Live.Planned, new(lag.Group)).Name))
 	}
-	if len(o.Live.All) > 1 && o.Live.Planned != nil {
-		flags += " --group " + words.ShellQuote(o.Live.Planned.Name)
+	var flags string
+	if rates != nil {
+		flags = " --consumer-rate " + words.ShellQuote(strings.Join(words.NonEmpty(append(rates, o.Command.Value("consumer-rate"))), ","))
+		without = append(without, "consumer-rate")
 	}
-	return flags
+	if len(o.Live.All) > 1 && names[0] != "" && !o.Selected.Stated() {
+		flags += " --group " + words.ShellQuote(strings.Join(names, ","))
+	}
+	return o.Command.Without(without...) + flags
 }
 
 // ReviewPage adds to the plan from [Request.Run] what its reviewers need to repeat it. The version is that of keyspread.

@@ -20,7 +20,7 @@ type answer struct{ planView }
 // sentences starts with the recommendation or, without a feasible plan, with the reason for that.
 func (a answer) sentences() []string {
 	if !a.best.Feasible {
-		return words.NonEmpty(append(refusal(a).sentences(), stated(a).verdict()))
+		return words.NonEmpty(slices.Concat([]string{several(a).refusal()}, refusal(a).sentences(), []string{stated(a).verdict()}))
 	}
 	return words.NonEmpty(slices.Concat([]string{a.repair(), stated(a).verdict()}, a.changes(rollout(a).to(a.best).To), a.conditions()))
 }
@@ -41,7 +41,7 @@ func (a answer) conditions() (list []string) {
 	if a.best.Containment != nil {
 		list = append(list, "That protects the other keys, but does not remove the overload.")
 	}
-	return append(list, quotas(a).whoIsHeldBack())
+	return append(append(list, several(a).conditions()...), quotas(a).whoIsHeldBack())
 }
 
 // growthLoses is the warning for a plan that adds partitions.
@@ -54,15 +54,18 @@ func (a answer) changes(p *plan.Proposal) []string {
 		pause = "The producers must stop during the rollout."
 	}
 	if !a.grows(p) {
-		return words.NonEmpty([]string{a.hashing(p), routingOf(p), words.Paragraph(a.size(p), spare(p), schedule(a).firstLasts(p)), pause})
+		return words.NonEmpty([]string{a.hashing(p), routingOf(p), words.Paragraph(a.size(p), a.spare(p), schedule(a).firstLasts(p)), pause})
 	}
 	return words.NonEmpty([]string{
-		a.whatWouldDo(p), a.growth(p), words.Paragraph(growthLoses, pause), a.hashing(p), routingOf(p), words.Paragraph(spare(p), schedule(a).firstLasts(p)),
+		a.whatWouldDo(p), a.growth(p), words.Paragraph(growthLoses, pause), a.hashing(p), routingOf(p), words.Paragraph(a.spare(p), schedule(a).firstLasts(p)),
 	})
 }
 
 // growth is like size for a plan that adds partitions.
 func (a answer) growth(p *plan.Proposal) string {
+	if a.Demand.Group != "" {
+		return a.size(p)
+	}
 	format := "Grow the topic from %d to %d partitions, and run %s."
 	if a.whatWouldDo(p) != "" {
 		format = "If you still want them, grow the topic from %d to %d partitions, and run %s."
@@ -74,6 +77,8 @@ func (a answer) growth(p *plan.Proposal) string {
 func (a answer) size(p *plan.Proposal) string {
 	partitions, group := units.Plural(p.Partitions, "partition"), groupOf(p)
 	switch today := a.Today; {
+	case a.Demand.Group != "":
+		return words.Paragraph(several(a).topic(p), several(a).sizes())
 	case today == nil:
 		return fmt.Sprintf("Create %s, and run %s.", partitions, group)
 	case rollout(a).to(p).Reassigns():
@@ -90,8 +95,8 @@ func (a answer) size(p *plan.Proposal) string {
 }
 
 // spare explains a group that has more consumers than the topic has partitions.
-func spare(p *plan.Proposal) string {
-	if p.Consumers <= p.Partitions || p.Remedy() == plan.ShareGroup {
+func (a answer) spare(p *plan.Proposal) string {
+	if a.Demand.Group != "" || p.Consumers <= p.Partitions || p.Remedy() == plan.ShareGroup {
 		return ""
 	}
 	return "One consumer is a standby, which takes over if another stops."
@@ -138,7 +143,8 @@ func routingOf(p *plan.Proposal) string {
 
 // whatWouldDo is for a user who has asked for partitions that the topic does not need.
 func (a answer) whatWouldDo(asked *plan.Proposal) string {
-	if a.Demand.Choice != plan.Partitions && a.Demand.To == 0 || a.hasOldKey() { // A new key is a change in any case.
+	// A new key is a change in any case, and what is enough for one group need not be for the others.
+	if a.Demand.Choice != plan.Partitions && a.Demand.To == 0 || a.hasOldKey() || a.Demand.Group != "" {
 		return ""
 	}
 	switch p := a.Find(a.Enough); {

@@ -36,6 +36,7 @@ func (f facts) list() []document.Fact {
 func (f facts) all() []document.Fact {
 	v := f.planView
 	list := []document.Fact{
+		{Label: "Decides", Text: several{v}.decider()},
 		{Label: "Measured", Text: groups{v}.verdicts()},
 		{Label: "Peak", Text: f.peak()},
 		{Label: "Today", Text: f.today()},
@@ -49,8 +50,8 @@ func (f facts) all() []document.Fact {
 	} else {
 		list = append(list, document.Fact{Label: "Hot key", Text: f.oversizedKey()})
 	}
-	list = append(list, document.Fact{Label: "Groups", Text: groups{v}.others()},
-		document.Fact{Label: alternative, Text: words.Paragraph(stated{v}.alternatives(), alternatives{v}.text())},
+	list = append(list, document.Fact{Label: "Groups", Text: words.Paragraph(groups{v}.others(), f.affected())},
+		document.Fact{Label: alternative, Text: several{v}.alternative(words.Paragraph(stated{v}.alternatives(), alternatives{v}.text()))},
 		document.Fact{Label: "Assignor", Text: alternatives{v}.otherAssignor()})
 	return slices.DeleteFunc(list, func(fact document.Fact) bool { return fact.Text == "" })
 }
@@ -324,4 +325,12 @@ func (f facts) brokers() string {
 		return balance.BrokerSummary(b)
 	}
 	return ""
+}
+
+// affected names the groups that a change to the topic concerns.
+func (f facts) affected() string {
+	if !f.best.Feasible {
+		return ""
+	}
+	return rollout(f).to(f.best).AffectedGroups()
 }

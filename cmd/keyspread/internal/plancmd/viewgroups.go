@@ -3,6 +3,7 @@ package plancmd
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -158,16 +159,20 @@ func scope(all steps.Groups) string {
 	return words.Paragraph(list...)
 }
 
-// others gives each of the other groups its consumer count.
+// others says what a plan means for the live groups that it does not size.
 func (v groups) others() string {
-	list := []string{scope(v.Groups)}
-	for _, g := range v.Groups.Others() {
-		switch consumers := units.Plural(g.Consumers, "consumer"); {
-		case g.Consumers == 0:
-		case g.ConsumerRate > 0:
-			list = append(list, fmt.Sprintf("Group %s needs %s.", g.Name, consumers))
-		default:
-			list = append(list, fmt.Sprintf("Group %s keeps its %s, because its capacity is unknown.", g.Name, consumers))
+	var list []string
+	if v.Demand.Group == "" {
+		list = append(list, scope(v.Groups))
+	}
+	for _, g := range v.All {
+		isSized := g.Planned || slices.ContainsFunc(v.ConsumerGroups, func(sized *plan.GroupPlan) bool { return sized.Name == g.Name })
+		switch {
+		case isSized:
+		case g.Consumers > 0 && g.Readers > 0:
+			list = append(list, fmt.Sprintf("Group %s keeps its %s, because its capacity is unknown.", g.Name, units.Plural(g.Consumers, "consumer")))
+		case v.Demand.Group != "":
+			list = append(list, fmt.Sprintf("The plan does not size %s.", nameWithLag(g)))
 		}
 	}
 	return words.Paragraph(list...)

@@ -39,6 +39,11 @@ func (s schedule) add(d *document.Document) {
 	if !s.isDated() {
 		title = fmt.Sprintf("The groups for higher peaks on %s, which are also the sizes for an autoscaler:", partitions)
 	}
+	if name := s.Demand.Group; name != "" && s.isDated() {
+		title = fmt.Sprintf("The schedule for the group %s, on %s:", name, partitions)
+	} else if name != "" {
+		title = fmt.Sprintf("The sizes of the group %s for higher peaks on %s, which are also those for an autoscaler:", name, partitions)
+	}
 	table := d.Table(title)
 	table.Verbose = !s.isDated()
 	hasThreads := slices.ContainsFunc(stages, func(st plan.Stage) bool { return st.Threads > 1 })
@@ -138,6 +143,9 @@ func (s schedule) remarks(row int) (list document.List) {
 
 // firstLasts says how long the group to start with is enough. It is empty if that is also the group for the horizon.
 func (s schedule) firstLasts(p *plan.Proposal) string {
+	if s.Demand.Group != "" {
+		return several(s).firstLasts()
+	}
 	if p.ConsumersToday == 0 || len(p.Schedule) < 2 {
 		return ""
 	}

@@ -58,8 +58,10 @@ func (v planView) screen() *document.Document {
 	}
 	d.Summary = answer{v}.sentences()
 	d.Facts = facts{v}.list()
+	several{v}.add(d)
 	limits{v}.add(d)
 	schedule{v}.add(d)
+	several{v}.addSchedules(d)
 	options{v}.add(d)
 	d.Notes = append(d.Notes, rollout{v}.remarks()...)
 	groups{v}.addEvidence(d)

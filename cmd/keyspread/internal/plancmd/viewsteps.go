@@ -112,7 +112,12 @@ func (r rollout) hasSteps() bool {
 
 func (r rollout) to(p *plan.Proposal) steps.Change {
 	c := steps.Change{Site: r.Site, Client: r.Hashing.Client, Today: r.Demand, To: p.AtStart(), LiveGroups: r.Groups}
-	c.Drain = r.Drain
+	c.Drain, c.Group = r.Drain, r.Demand.Group
+	for _, g := range r.ConsumerGroups {
+		if g.Plan != nil && g.Plan != r.best && p.Partitions == g.Plan.Partitions {
+			c.Others = append(c.Others, rollout{r.ofGroup(g)}.to(g.Plan))
+		}
+	}
 	c.Later = schedule(r).step(p)
 	c.Consumer = cmp.Or(r.Demand.Consumer(), clientlib.Of(c.Client))
 	c.Findings = r.Findings
@@ -122,7 +127,7 @@ func (r rollout) to(p *plan.Proposal) steps.Change {
 	}
 	c.ForReview = r.forReview
 	r.forReview = true // The first lines have already named the flags.
-	c.Instead = alternatives(r).insteadOfGrowth()
+	c.Instead = several(r).alternative(alternatives(r).insteadOfGrowth())
 	if p.Choice == plan.Salted {
 		c.Salts = r.Salts
 	}

@@ -106,7 +106,7 @@ func (s *Setup) OfferDemand(d plan.Demand, from Origin) {
 	offer(&s.MaxThreads, d.MaxThreads, from)
 	offer(&s.AllowReorder, d.AllowReorder, from)
 	offer(&s.AllowSalting, d.AllowSalting, from)
-	offer(&s.Unordered, d.Unordered, from)
+	offer(&s.Unordered, d.Unordered || d.AllowSharing, from)
 	offer(&s.Choice, d.Choice, from)
 	s.Seed.Offer(d.Seed, from)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 )
 
@@ -71,6 +72,13 @@ func (s *Setup) explainFlag(err error) error {
 
 // Explain turns an invalid field of a demand into a usage error that names its flag.
 func (s *Setup) Explain(err error) error {
+	if ofGroup, ok := errors.AsType[*plan.GroupError](err); ok {
+		for _, own := range s.Groups() {
+			if own.Subject == ofGroup.Name {
+				return fmt.Errorf("group %s: %w", config.Quote(own.Subject), own.Explain(ofGroup.Err))
+			}
+		}
+	}
 	if errors.Is(err, plan.ErrNoKeys) {
 		return fmt.Errorf("%w; to plan for even load, give only the rates", err)
 	}

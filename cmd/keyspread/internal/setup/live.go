@@ -6,8 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
@@ -21,6 +23,7 @@ type LiveGroups struct {
 	Topic       string       // empty unless groups were watched
 	All         []*lag.Group // the worst first
 	Planned     *lag.Group   // the one that the question is about; nil if none has a suitable type
+	Readers     []string     // the names of all that read the topic, in order, even if --group selects others
 	ShareGroups []string     // all that read the topic, even if another group is selected
 	streams     bool         // a Kafka Streams application reads the topic
 }
@@ -38,17 +41,19 @@ func (s *Setup) watchesGroups() bool {
 		return true
 	}
 	// --observe 0s only saves the wait, and must not replace the group of a plan.
-	return s.Purpose == Planning || s.GroupName.Stated() || s.Observe.Stated() && (s.Observe.V > 0 || !s.runsPlan())
+	return s.Purpose == Planning || s.Selected.Stated() && (!s.runsPlan() || s.Plan.Contract.Advice().ConsumerGroups == nil) || s.Observe.Stated() && (s.Observe.V > 0 || !s.runsPlan())
 }
 
 // useLiveGroups offers the size, the assignor and the speed of the group that the question is about. The speed stays unknown if
-// it cannot be measured.
-func (s *Setup) useLiveGroups(ctx context.Context) error {
+// it cannot be measured. With measures, some group of the question has no speed yet.
+func (s *Setup) useLiveGroups(ctx context.Context, measures bool) error {
 	if !s.watchesGroups() {
 		return nil
 	}
-	watch := input.Groups{Group: s.GroupName.V, Observe: s.Observe.V}
-	measures := !s.Speed.Known()
+	watch := input.Groups{Observe: s.Observe.V}
+	if len(s.Selected.V) == 1 && !slices.Contains(s.GroupNames(), s.Subject) { // A group that flags describe need not exist yet.
+		watch.Group = s.Subject
+	}
 	if !s.Observe.Stated() && (measures || s.Purpose == Planning) {
 		watch.Observe = UsualWatch
 	}
@@ -65,8 +70,10 @@ func (s *Setup) useLiveGroups(ctx context.Context) error {
 		}
 		s.shared.live = live
 	}
-	if s.Live = *s.shared.live; s.Live.All == nil && measures && s.Purpose == Planning && !s.WriteRate.Stated() {
+	if s.Live = *s.shared.live; s.Live.All == nil && !s.Speed.Known() && s.Purpose == Planning && !s.WriteRate.Stated() {
 		return exit.Usagef("found no consumer group on %s that you may describe; %s", s.Source.Path, GiveRate)
+	} else if s.Subject != "" && watch.Group == "" {
+		return s.useNamedGroup()
 	} else if s.Live.All == nil {
 		return nil
 	}
@@ -78,6 +85,53 @@ func (s *Setup) useLiveGroups(ctx context.Context) error {
 		s.offerGroup(g)
 	}
 	return nil
+}
+
+// useNamedGroup offers the live group that has the setup's name, and leaves out those that --group does not select.
+func (s *Setup) useNamedGroup() error {
+	all := s.Live.All
+	if s.Selected.Stated() {
+		s.Live.All = slices.DeleteFunc(slices.Clone(all), func(g *lag.Group) bool { return !slices.Contains(s.Selected.V, g.Name) })
+		if len(s.Live.All) == 0 {
+			s.Live.All = nil
+		}
+	}
+	i := slices.IndexFunc(all, func(g *lag.Group) bool { return g.Name == s.Subject })
+	switch {
+	case i >= 0 && (!all[i].Share || s.plansShareGroup()):
+		s.offerGroup(all[i])
+	case i >= 0:
+	case slices.Contains(s.GroupNames(), s.Subject):
+		s.Notef("no group %s reads %s yet, so only the flags and any plan describe it", config.Quote(s.Subject), s.Live.Topic)
+	case s.Live.Readers == nil:
+		return exit.Usagef("--group: found no consumer group on %s that you may describe", s.Source.Path)
+	default:
+		return exit.Usagef("--group: no group %s reads %s; name %s", config.Quote(s.Subject), s.Live.Topic, orList(s.Live.Readers))
+	}
+	return nil
+}
+
+// measuredOthers returns a setup for each running group that has shown its speed, and that is not among those of a plan's question
+// yet. The slowest group decides the partitions, so a plan must not leave one out unless the user does.
+func (s *Setup) measuredOthers(named []*Setup) (others []*Setup) {
+	if s.Purpose != Planning || !s.Speed.Known() || s.Unit() == placement.Bytes {
+		return nil
+	}
+	for _, g := range s.Live.All {
+		isKnown := slices.ContainsFunc(named, func(own *Setup) bool { return own.Live.Planned == g })
+		if isKnown || g.Share || g.Readers(s.Live.Topic) == 0 || g.Capacity(s.Live.Topic) == 0 || s.Subject == "" && s.Live.Planned == nil {
+			continue
+		}
+		other := new(*s)
+		other.forgetGroup(Group{}, s.Limits)
+		other.Subject = g.Name
+		other.offerGroup(g)
+		others = append(others, other)
+	}
+	if others != nil && s.Subject == "" {
+		s.Subject = s.Live.Planned.Name
+	}
+	return others
 }
 
 func (s *Setup) offerGroup(g *lag.Group) {
@@ -123,10 +177,12 @@ func (s *Setup) diagnoseGroups(ctx context.Context, watch input.Groups, lagOnly 
 			live.streams = live.streams || slices.ContainsFunc(histories, isStreams)
 		}
 		for _, h := range histories {
+			live.Readers = append(live.Readers, h.Name)
 			if h.Share {
 				live.ShareGroups = append(live.ShareGroups, h.Name)
 			}
 		}
+		slices.Sort(live.Readers)
 		return err
 	})
 }

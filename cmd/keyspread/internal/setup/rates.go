@@ -79,6 +79,8 @@ func (s *Setup) sharesSpeed() bool {
 // that of the consumers, or else that of the topic's rate.
 func (s *Setup) Unit() placement.Weight {
 	switch {
+	case s.unit != "":
+		return s.unit
 	case s.runsPlan():
 		return cmp.Or(s.Plan.Advice().Demand.By, placement.Records)
 	case s.Speed.V.PerSecond > 0:

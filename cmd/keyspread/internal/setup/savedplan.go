@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
@@ -21,11 +22,15 @@ import (
 // A SavedPlan is a file that the command plan has written.
 type SavedPlan struct {
 	*contract.Contract
-	Deployed   plan.Demand // with the plan's topic and starting group as today's
-	OwnInput   bool        // the traffic is the one that the plan was made from
-	AtHorizon  bool        // the question is about the end of a growth
-	FirstGroup bool        // unless a flag names another, the group is the one with which the plan starts, and not that for its horizon
+	advice     *plan.Advice // for the setup's own group
+	Deployed   plan.Demand  // with the plan's topic and starting group as today's
+	OwnInput   bool         // the traffic is the one that the plan was made from
+	AtHorizon  bool         // the question is about the end of a growth
+	FirstGroup bool         // unless a flag names another, the group is the one with which the plan starts, and not that for its horizon
 }
+
+// Advice returns what the plan has for the setup's own group.
+func (p *SavedPlan) Advice() *plan.Advice { return p.advice }
 
 // runsPlan reports whether a saved plan is the subject of the command, and not its starting point.
 func (s *Setup) runsPlan() bool { return s.Plan != nil && s.Purpose != Planning }
@@ -51,7 +56,7 @@ func (s *Setup) SetPlan(saved *contract.Contract) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", saved.Name, err)
 	}
-	s.Plan = &SavedPlan{Contract: saved, Deployed: deployed}
+	s.Plan = &SavedPlan{Contract: saved, advice: saved.Advice(), Deployed: deployed}
 	return nil
 }
 
@@ -70,6 +75,11 @@ func (s *Setup) usePlan(ctx context.Context) error {
 	if err := cmp.Or(s.checkPlan(), s.useFields()); err != nil {
 		return err
 	}
+	isNewGroup, err := p.selectGroup(s.Subject)
+	if err != nil {
+		return err
+	}
+	own, limits := s.Group, s.Limits
 	d := p.Deployed
 	if s.Choice.V == plan.Quota { // Quotas are for today's rate.
 		d.GrowthPerYear, d.HorizonYears = 0, 0
@@ -85,7 +95,42 @@ func (s *Setup) usePlan(ctx context.Context) error {
 	s.Client.Offer(p.Client, FromPlan)
 	s.Encoding.Offer(&p.KeyEncoding, FromPlan)
 	s.chooseGroup()
+	if isNewGroup {
+		s.forgetGroup(own, limits)
+	}
 	return nil
+}
+
+// selectGroup makes the plan that of one of its groups. It reports whether the plan has several, but not that one.
+func (p *SavedPlan) selectGroup(name string) (isNew bool, err error) {
+	own := p.Contract.Advice().ForGroup(name)
+	if own == nil {
+		return p.Contract.Advice().ConsumerGroups != nil, nil
+	}
+	p.advice = own
+	if p.Deployed, err = own.Deployed(); err != nil {
+		return false, fmt.Errorf("%s: group %s: %w", p.Name, config.Quote(name), err)
+	}
+	return false, nil
+}
+
+// forgetGroup makes the setup that of a group which the deployed plan does not describe. Only the plan's routing applies to it.
+func (s *Setup) forgetGroup(own Group, limits Limits) {
+	limits.Choice, limits.To, limits.MaxPartitions = s.Choice, s.To, s.MaxPartitions
+	if s.Plan != nil {
+		s.Plan = new(*s.Plan)
+		base := *s.Plan.Deployed.Base
+		base.HorizonConsumers, base.HorizonThreads = 0, 0
+		if base.Remedy == plan.ShareGroup {
+			base.Remedy = ""
+		}
+		s.Plan.Deployed.Base = &base
+		// The group reads what the producers send, and so has accepted what that does to the order.
+		offer(&limits.AllowReorder, base.Remedy == plan.Overflow, FromPlan)
+		offer(&limits.AllowSalting, base.Remedy == plan.Salted, FromPlan)
+		offer(&limits.Unordered, base.Remedy == plan.NoKey, FromPlan)
+	}
+	s.Group, s.Limits = own, limits
 }
 
 // chooseGroup offers the plan's group for the time that the question is about. Call it again once the input has been read.
@@ -140,7 +185,10 @@ func (s *Setup) checkPlan() error {
 // plan with all that the setup changes or, without one, key hashing on today's topic. The input must have been read.
 func (s *Setup) Situation() (*contract.Situation, error) {
 	d := s.Demand()
-	now := &contract.Situation{SeveralGroups: len(s.Live.All) > 1 && !s.GroupName.Stated()}
+	now := &contract.Situation{SeveralGroups: len(s.Live.All) > 1 && s.Subject == ""}
+	if len(s.GroupNames()) > 1 || len(s.Selected.V) > 1 {
+		d.Group = s.Subject
+	}
 	if s.Consumers.Origin == Observed {
 		now.Group = s.Live.Planned.Name
 	}
@@ -170,7 +218,7 @@ func (s *Setup) Situation() (*contract.Situation, error) {
 	a.Demand.PeakRate *= s.resizing()
 	a.Demand.ConsumerRate, a.Demand.PerThread, a.Demand.ConstantTimes = d.ConsumerRate, d.PerThread, d.ConstantTimes
 	a.Demand.Assignor, a.Demand.ConsumerClient, a.Demand.MaxThreads = d.Assignor, d.ConsumerClient, d.MaxThreads
-	a.Demand.Assignment = d.Assignment
+	a.Demand.Assignment, a.Demand.Group = d.Assignment, d.Group
 	a.Demand.WindowSeconds, a.Demand.RecordBytes, a.Demand.PartitionRate = d.WindowSeconds, d.RecordBytes, d.PartitionRate
 	a.Demand.GrowthPerYear, a.Demand.HorizonYears, a.Demand.Utilisation = d.GrowthPerYear, d.HorizonYears, d.Utilisation
 	a.Demand.Seed, a.Demand.MaxSimulatedRecords, a.Demand.MaxKeySets = d.Seed, d.MaxSimulatedRecords, d.MaxKeySets

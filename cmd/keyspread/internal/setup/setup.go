@@ -11,11 +11,14 @@ package setup
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
@@ -30,6 +33,10 @@ type Setup struct {
 	Group
 	Limits
 
+	Named    []Named         // the values that flags give single groups
+	Selected Value[[]string] // the groups of --group
+	Observe  Value[time.Duration]
+
 	Purpose Purpose
 	Reader  *input.Reader
 	// WithFields derives a Reader that selects records and fields as some flags would, given by their names.
@@ -40,9 +47,10 @@ type Setup struct {
 	Effort     Effort
 
 	// Build sets these.
-	Source input.Source // of the traffic; for a plan, that of its input
-	Plan   *SavedPlan   // nil without one
-	Live   LiveGroups
+	Source  input.Source // of the traffic; for a plan, that of its input
+	Plan    *SavedPlan   // nil without one
+	Live    LiveGroups
+	Subject string // the name of the group that Group and Limits describe; empty unless flags or a plan name it
 
 	// Read sets these.
 	Input    *input.Result     // nil without a source, and for a scenario that is simulated as it is
@@ -52,6 +60,8 @@ type Setup struct {
 
 	generatesKeys bool                 // the source is a scenario without recorded keys
 	assumed       []finding.Assumption // the defaults of a run that Scenario has chosen
+	groups        []*Setup             // one for each, if the question is about several
+	unit          placement.Weight     // of all groups; empty until their speeds are known
 	shared        *shared
 }
 
@@ -86,7 +96,7 @@ type Topic struct {
 	Retention   Value[float64] // in seconds
 }
 
-// A Group is the consumer group that reads the topic.
+// A Group is a consumer group that reads the topic. See [Setup.Groups] for several.
 type Group struct {
 	Consumers     Value[int]
 	Threads       Value[int] // in each consumer
@@ -94,8 +104,6 @@ type Group struct {
 	ConstantTimes Value[bool]
 	Assignor      Value[assignor.Assignor]
 	Library       Value[string] // the consumers' client library, by any of its names
-	GroupName     Value[string] // selects a live group
-	Observe       Value[time.Duration]
 }
 
 // Limits are what a topic and its plan must keep to. They are as in [plan.Demand].
@@ -144,11 +152,8 @@ func (s *Setup) Build(ctx context.Context, args ...string) error {
 	if err := s.identify(ctx, args); err != nil {
 		return err
 	}
-	steps := []func(context.Context) error{s.usePlan, s.useOverrides, s.useScenario, s.checkFlags, s.useLiveGroups, s.settleRates}
-	for _, step := range steps {
-		if err := step(ctx); err != nil {
-			return err
-		}
+	if err := s.buildGroups(ctx); err != nil {
+		return err
 	}
 	s.noteUnused()
 	return nil
@@ -194,8 +199,11 @@ func (s *Setup) checkFlags(context.Context) error {
 		return exit.Usagef("--horizon also needs --growth: compound growth of the traffic, such as 30%%/y or 2%%/mo")
 	case s.PeakFactor.Stated() && !s.Rate.Stated():
 		return exit.Usagef("--peak-factor also needs --rate: the mean rate of the topic, such as 50M/day")
-	case s.Source.Kind != input.Topic && (s.GroupName.Stated() || s.Observe.Stated()):
-		return exit.Usagef("--group and --observe apply only to a topic, such as kafka://localhost:9092/orders; remove them")
+	case s.Source.Kind != input.Topic && (s.Selected.Stated() && s.GroupNames() == nil || s.Observe.Stated()):
+		return exit.Usagef("--group and --observe apply only to a topic, such as kafka://localhost:9092/orders; remove them, or " +
+			"name your groups, as in --processing-time billing=5ms,search=20ms")
+	case s.Selected.Stated() && s.Source.Kind != input.Topic && !slices.Contains(s.GroupNames(), s.Subject):
+		return exit.Usagef("--group: no flag describes a group %s; name %s", config.Quote(s.Subject), orList(s.GroupNames()))
 	}
 	return nil
 }
@@ -220,6 +228,11 @@ func (s *Setup) Origins() map[string]Origin {
 		"utilisation": s.Target.Origin, "seed": s.Seed.Origin, "consumer-rate": Default, "processing-time": Default,
 	}
 	origins[s.Speed.V.flag()] = s.Speed.Origin
+	for _, n := range s.Named {
+		if _, listed := origins[n.Flag]; listed {
+			origins[n.Flag] = FromFlag
+		}
+	}
 	return origins
 }
 

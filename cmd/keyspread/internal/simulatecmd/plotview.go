@@ -40,7 +40,7 @@ func NewGallery(flags remedy.Flags, p *Plots) *Gallery {
 	if p.Outcome.Source != "" {
 		g.Title += ": " + p.Outcome.Scenario.Name
 	}
-	g.Premises = words.NonEmpty([]string{v.AssumedRates(), startOfPlan(p.Outcome), v.plannedCount(), v.impliedFlags()})
+	g.Premises = words.NonEmpty([]string{v.AssumedRates(), oneOfSeveral(p.Outcome), startOfPlan(p.Outcome), v.plannedCount(), v.impliedFlags()})
 	if screen.Blockers() != nil {
 		return g
 	}

@@ -63,6 +63,7 @@ func newSimulation(flags remedy.Flags, o *study.Table) simulation {
 	if o.Assumed != nil {
 		v.Summary = append(v.Summary, v.AssumedRates())
 	}
+	v.Summary = append(v.Summary, words.NonEmpty([]string{oneOfSeveral(o)})...)
 	if start := startOfPlan(o); start != "" {
 		v.Summary = append(v.Summary, start)
 	} else if o.Grown {
@@ -79,6 +80,18 @@ func newSimulation(flags remedy.Flags, o *study.Table) simulation {
 	v.tenants()
 	v.Charts = outcomeCharts{v.View, o}.all()
 	return v
+}
+
+// oneOfSeveral says which consumer group a table is for. It is empty unless the flags or a plan name several.
+func oneOfSeveral(o *study.Table) string {
+	if o.Group == "" {
+		return ""
+	}
+	if o.OtherGroups == nil {
+		return fmt.Sprintf("The figures are for the group %s.", o.Group)
+	}
+	return fmt.Sprintf("The figures are for the group %s, which is the most demanding. For %s, add --group and that name.",
+		o.Group, wording.Series(o.OtherGroups, "or"))
 }
 
 // startOfPlan says which of its groups a plan with growth has in the table. It is empty for any other source.

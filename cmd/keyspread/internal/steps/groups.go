@@ -60,8 +60,3 @@ func (groups Groups) drainSeconds() (longest float64, known bool) {
 	}
 	return longest, true
 }
-
-// Growing returns the other groups that need more consumers.
-func (groups Groups) Growing() []*Group {
-	return slices.DeleteFunc(groups.Others(), func(g *Group) bool { return g.Consumers <= g.Readers })
-}

@@ -1,6 +1,7 @@
 package steps
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -16,7 +17,10 @@ func (c Change) shareGroup() string {
 	if g := c.LiveGroups.Planned(); g != nil && g.Share {
 		return g.Name
 	}
-	return c.Topic + "-share"
+	if c.Group != "" && (c.IsNew() || !c.Shares()) {
+		return c.Group
+	}
+	return cmp.Or(c.Group, c.Topic) + "-share" // The name of a consumer group cannot be that of a share group too.
 }
 
 func (c Change) runShareGroup() document.Step {

@@ -24,6 +24,7 @@ type Site struct {
 	CommandConfig string   // file of client properties; may be empty
 	HasProperties bool     // the user also gave properties with -X, which are never printed
 	Groups        []string // all groups that read the topic; nil if they are unknown
+	Readers       []string // the same with share groups and those without offsets, even if the user has selected only some
 	// ShareGroups are the share groups that are known to read the topic.
 	ShareGroups []string
 	Uncommitted bool   // the user has said that the consumers read aborted records too

@@ -37,7 +37,11 @@ type Change struct {
 	// To is the state after the change. If it has no consumers, the group stays as it is.
 	To         *plan.Proposal
 	LiveGroups Groups // of a live topic; To has the consumers of the planned one
-	Findings   []finding.Finding
+	// Group names the group that Today and To describe, and Others has the changes to the other groups of the plan. Only their
+	// Group, Consumer, Today, To and Later count. Both are empty for a plan with one group.
+	Group    string
+	Others   []Change
+	Findings []finding.Finding
 	// Instead says, in whole sentences, how to do without the added partitions. It may be empty.
 	Instead string
 	// Drain is nil if the rates are unknown.
@@ -105,14 +109,13 @@ func (c Change) needsOrder() bool {
 
 func (c Change) changesGroup() bool {
 	return c.To.Consumers > 0 && (c.IsNew() || c.Shares() || c.addsThreads() || c.Reassigns() ||
-		c.To.Consumers != c.Today.Consumers) ||
-		len(c.LiveGroups.Growing()) > 0
+		c.To.Consumers != c.Today.Consumers)
 }
 
 // IsEmpty reports whether there is nothing to do.
 func (c Change) IsEmpty() bool {
 	return !c.changesGroup() && !c.Grows() && !c.Routes() && !c.limitsTenants() && !c.liftsQuotas() && !c.SwitchesHashing() && !c.DropsKey() &&
-		c.To.Poll == nil && !c.LiveGroups.NeedsRepair()
+		c.To.Poll == nil && !c.LiveGroups.NeedsRepair() && c.groupSteps(true) == nil && c.groupSteps(false) == nil
 }
 
 // hint returns a sentence about a flag, which a review leaves out.
@@ -135,21 +138,13 @@ func (c Change) runsEarly() bool {
 func (c Change) Procedure() document.Procedure {
 	if c.IsEmpty() {
 		text := "The topic, its producers and the size of the group need no change."
-		return document.Procedure{Steps: []document.Step{{Action: "verify", Text: words.Paragraph(text, c.Later)}}}
-	}
-	// The assignor matters wherever the load of partitions changes and consumers share them.
-	runs := c.changesGroup() || (c.Grows() || c.Routes()) && c.sharesPartitions() || c.To.Remedy() == plan.ShareGroup
-	// The group of a new topic, and a share group, get their poll settings in the step that starts them.
-	limitsPolls := c.To.Poll != nil && !c.IsNew() && c.To.Remedy() != plan.ShareGroup
-
-	var steps []document.Step
-	add := func(needed bool, action string, step func() document.Step) {
-		if needed {
-			s := step()
-			s.Action = action
-			steps = append(steps, s)
+		for _, later := range c.laterSteps() {
+			text = words.Paragraph(text, later.Text)
 		}
+		return document.Procedure{Steps: []document.Step{{Action: "verify", Text: text}}}
 	}
+	var steps list
+	add := steps.add
 	add(c.SkipsDrain() && c.mayLoseBacklog(), "raise-retention", c.raiseRetention) // Records can expire while the team prepares the rest.
 	add(c.confirm().Text != "", "confirm", c.confirm)
 	add(c.needsFile() && c.Save != "", "save-plan", c.savePlan)
@@ -162,8 +157,9 @@ func (c Change) Procedure() document.Procedure {
 	add(c.IsNew(), "create-topic", c.createTopic)
 	add(c.IsNew() && c.KeyField != "" && !c.DropsKey(), "set-key", c.setKey)
 	add(c.Grows(), "check-offsets", c.checkOffsets)
-	add(c.Grows() || limitsPolls, "configure-consumers", c.configureConsumers)
+	add(c.Grows() || c.limitsPolls(), "configure-consumers", c.configureConsumers)
 	add(c.runsEarly(), "run-consumers", c.runConsumers)
+	steps = append(steps, c.groupSteps(true)...)
 	add(c.Pauses(), "pause-producers", c.pauseProducers)
 	add(c.Pauses(), "drain", c.drain)
 	add(c.Grows(), "add-partitions", c.addPartitions)
@@ -173,10 +169,7 @@ func (c Change) Procedure() document.Procedure {
 	add(c.To.Choice == plan.Quota, "deploy-quotas", c.deployQuotas)
 	add(c.Salts != nil, "append-salts", c.appendSalts)
 	add(c.DropsKey(), "drop-key", c.dropKey)
-	add(c.configuresShareGroup(), "configure-share-group", c.configureShareGroup)
-	add(c.Shares() && !c.IsNew(), "export-offsets", c.exportOffsets)
-	add(c.Shares() && !c.IsNew(), "import-offsets", c.importOffsets)
-	add(runs && !c.runsEarly(), "run-consumers", c.runConsumers)
+	steps = slices.Concat(steps, c.startSteps(), c.groupSteps(false))
 	add(c.Pauses(), "resume-producers", c.resumeProducers)
 	add(c.liftsQuotas(), "remove-quotas", c.removeQuotas)
 	// Only a live input says where a record has its tenant.
@@ -184,7 +177,7 @@ func (c Change) Procedure() document.Procedure {
 	add(hasFile && !c.Shares() && (c.Live || !c.limitsTenants()), "check-plan", c.checkPlan)
 	add(!c.contains(), "verify", c.checkLag)
 	add(c.contains(), "verify", c.checkOthers)
-	add(c.Later != "", "scale-consumers", func() document.Step { return document.Step{Text: c.Later} })
+	steps = append(steps, c.laterSteps()...)
 	return document.Procedure{Steps: c.withRemarks(steps), Undo: c.undo()}
 }
 
@@ -212,7 +205,7 @@ func (c Change) confirm() document.Step {
 func (c Change) movingConditions() (list []string) {
 	onlyQuotas := len(c.To.Pools) == 1
 	if c.Grows() || c.Routes() && !onlyQuotas || c.SwitchesHashing() || c.DropsKey() {
-		list = append(list, "Stop here if the topic is compacted or joined, because its keys must then stay on their partitions.")
+		list = append(list, c.AffectedGroups(), "Stop here if the topic is compacted or joined, because its keys must then stay on their partitions.")
 	}
 	if c.Grows() && c.Consumer == clientlib.KafkaStreams {
 		list = append(list, "If the application has state, stop here: after the topic has grown, it would not start again, "+
@@ -330,11 +323,16 @@ func (c Change) checkOffsets() document.Step {
 
 func (c Change) configureConsumers() document.Step {
 	s := document.Step{Text: "Restart the consumers with these settings."}
+	if c.Group != "" {
+		s.Text = fmt.Sprintf("Restart the consumers of group %s with these settings.", c.Group)
+	}
 	library := c.settings()
 	var settings []string
-	if c.Grows() {
+	if c.Grows() && (c.Group == "" || c.Others != nil) {
 		s.Text = "Restart the consumers of every group with these settings, so that they find the new partitions soon and " +
 			"skip no records."
+	}
+	if c.Grows() {
 		settings = []string{library.Earliest, library.FastDiscovery}
 	}
 	if c.To.Remedy() != plan.ShareGroup {
@@ -361,18 +359,15 @@ func (c Change) runConsumers() document.Step {
 		return c.runShareGroup()
 	}
 	s := document.Step{Text: fmt.Sprintf("Run %s.", GroupOf(c.To))}
-	if len(c.LiveGroups.Others()) > 0 {
-		s.Text = fmt.Sprintf("Run %s in group %s.", GroupOf(c.To), c.LiveGroups.Planned().Name)
-	}
-	for _, g := range c.LiveGroups.Growing() {
-		s.Text += fmt.Sprintf(" Run %d consumers in group %s.", g.Consumers, g.Name)
+	if name := c.groupName(); name != "" {
+		s.Text = fmt.Sprintf("Run %s in group %s.", GroupOf(c.To), name)
 	}
 	if c.runsEarly() && c.To.Consumers > c.Today.Partitions {
 		s.Text += fmt.Sprintf(" Until the topic grows, only %d have work.", c.Today.Partitions)
 	}
 	if c.Reassigns() {
 		s.Text += " Restart them with the range assignor, which gives each partition its own consumer."
-	} else if c.To.Consumers > 1 && c.To.Threads <= 1 {
+	} else if isFirst := c.Group == "" || c.Others != nil; c.To.Consumers > 1 && c.To.Threads <= 1 && (isFirst || c.Spring) {
 		s = c.withInstances(s)
 	}
 	if c.sharesPartitions() {
@@ -536,7 +531,7 @@ func (c Change) undo() string {
 	if !c.IsNew() {
 		add(c.Shares(), "To return to the old group, stop the producers, let the share group finish its records, and reset "+
 			"the old group's offsets to the latest.")
-		add(!c.Shares() && !c.contains() && c.changesGroup(), "You can return to today's consumers at any time.")
+		add(!c.Shares() && !c.contains() && (c.changesGroup() || slices.ContainsFunc(c.Others, Change.changesGroup)), "You can return to today's consumers at any time.")
 	}
 	add(parts == nil, "You can restore the settings at any time.")
 	return strings.Join(parts, " ")
@@ -589,6 +584,13 @@ func (c Change) UntilNamesAreKnown() (p document.Procedure) {
 		hashed.Threads = c.To.Threads
 	}
 	meanwhile := Change{Site: c.Site, Client: c.Client, Consumer: c.Consumer, Today: c.Today, To: hashed, ForReview: c.ForReview}
+	meanwhile.Group = c.Group
+	for _, other := range c.Others { // Their sizes hold only with the routing too, but a new topic needs some.
+		if c.IsNew() {
+			other.To = &plan.Proposal{Choice: plan.Partitions, Partitions: hashed.Partitions, Consumers: other.To.Consumers, Threads: other.To.Threads, Poll: other.To.Poll}
+			meanwhile.Others = append(meanwhile.Others, other)
+		}
+	}
 	meanwhile.Today.Base = nil // The producers stay as they are.
 	meanwhile.Switches = false
 	meanwhile.PlanFile = ""

@@ -44,6 +44,12 @@ func (t *Table) describe(points ...point) {
 	t.OfInput = s.Plan == nil && s.Source.Kind != input.Scenario
 	t.Standard = t.Scenario.HasStandard
 	t.Source = sourceName(s, t.Scenario.Name)
+	if names := s.GroupNames(); len(names) > 1 {
+		t.Group = s.Subject
+		if !s.Selected.Stated() {
+			t.OtherGroups = slices.DeleteFunc(names, func(name string) bool { return name == s.Subject })
+		}
+	}
 	t.describeTime(s)
 	t.describeOrder(points[0])
 	if t.Assumed = s.Assumed; t.Assumed != nil {

@@ -51,6 +51,10 @@ type Table struct {
 	Horizon float64 `json:"-"`
 	// Start is set if a saved plan has a smaller group to start with than for its horizon.
 	Start *Start `json:"-"`
+	// Group names the consumer group of the rows, if flags or a plan name several. OtherGroups are those beside it, unless the
+	// user has selected that group.
+	Group       string   `json:"group,omitempty"`
+	OtherGroups []string `json:"-"`
 	// OfInput is set if the scenario was made from an INPUT and flags, and not read from a file or a plan.
 	OfInput bool `json:"-"`
 	// Findings are about the input.

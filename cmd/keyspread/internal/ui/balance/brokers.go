@@ -78,7 +78,7 @@ func addBrokerDetails(d *document.Document, r *cluster.Report) {
 		note("Leader load is the share of the topic's load in the partitions that a broker leads.")
 	}
 	if r.Brokers[0].NetworkOut > 0 {
-		d.Explain("Network rates are each broker's peak. They include replication and one consumer group.")
+		d.Explain("Network rates are each broker's peak. They include replication and %s.", units.Plural(max(1, r.Groups), "consumer group"))
 	}
 	if highest(r).DiskAtMost {
 		d.Explain("The disk is a bound, because the mean rate of a whole day, or what compaction keeps, is unknown.")

@@ -50,7 +50,10 @@ func (t Trial) command(l metrics.Limit) string {
 	}[l.Change]
 	var flags []words.Flag
 	if t.Flags != nil {
-		flags = slices.DeleteFunc(t.Flags(l), func(f words.Flag) bool { return f.Name == name })
+		replaced := map[string][]string{"rate": {"peak-factor"}, "processing-time": {"consumer-rate"}, "consumer-rate": {"processing-time"}}[name]
+		flags = slices.DeleteFunc(t.Flags(l), func(f words.Flag) bool { // A list of groups must stay, and gives way to the sweep.
+			return (f.Name == name || slices.Contains(replaced, f.Name)) && !strings.Contains(f.Value, "=")
+		})
 	}
 	if l.Group != "" {
 		flags = append(flags, words.Flag{Name: "group", Value: l.Group})

@@ -14,15 +14,15 @@ type CommandLine struct {
 // A Flag is a flag with its value as the user wrote it.
 type Flag struct {
 	Name, Value string
-	Boolean     bool // Value is "true" or "false"
+	Boolean     bool // the flag needs no value, and Value is then "true"
 }
 
 func (f Flag) String() string {
 	switch {
 	case !f.Boolean:
 		return "--" + f.Name + " " + ShellQuote(f.Value)
-	case f.Value == "false": // It overrides a default that is true.
-		return "--" + f.Name + "=false"
+	case f.Value != "true": // It overrides a default that is true, or names some groups.
+		return "--" + f.Name + "=" + ShellQuote(f.Value)
 	}
 	return "--" + f.Name
 }
