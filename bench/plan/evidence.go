@@ -31,6 +31,10 @@ type Evidence struct {
 	// the traffic does not grow.
 	BeforeGrowth *Proposal
 
+	// Start is the first plan at today's rate, with the group that it starts with. It has the same fields as BeforeGrowth. It is
+	// nil if the traffic does not grow, and for a plan that is infeasible, has a [Containment] or has only quotas.
+	Start *Proposal
+
 	// Loads has the load of each consumer of Hashing over time, in the order of the assignor, and before any growth. It is nil
 	// unless the traffic has timestamps that span two windows, and the keys alone determine the loads.
 	Loads *metrics.Timeline
@@ -44,6 +48,10 @@ type Evidence struct {
 
 	// Course is like [Capacity.Course], for the group with which the first plan starts.
 	Course []LoadAt
+
+	// OtherRates has the loads of [Advice.Proposed] from a quarter of its rate to four times that rate, in ascending order. It is
+	// set only for [Overflow]. Under the other options, the loads are proportional to the rate.
+	OtherRates []LoadAt
 
 	// Resizes says how many keys would move for every count above ResizedFrom, up to four times that count or up to the first
 	// plan's. It is nil if the client hashes no key. With very many keys, the shares come from a sample of them, except at the
@@ -103,8 +111,7 @@ type Capacity struct {
 	// Remedy is the option in force, as in [Proposal.Remedy]. It is empty for plain key hashing.
 	Remedy Choice
 
-	// Threads is the number of threads in each consumer or, in a share group, of members for each partition. [Overflow] is
-	// judged with one thread, because the rate that it allows a partition is that of one thread.
+	// Threads is the number of threads in each consumer or, in a share group, of members for each partition.
 	Threads int
 
 	// These have the same meaning as in a [Proposal]. WriteUtilisation is 0 if no write limit applies.
@@ -170,9 +177,14 @@ func (rv reviewer) evidence(ctx context.Context, a *Advice, best *remedy, remedi
 	}
 	if best.obstacle == "" {
 		first := a.Plans[0].AtStart()
-		group := best.resized(first.Consumers)
-		group.threads = first.Threads
+		group := best.withGroupOf(first)
 		e.Course = rv.course(group, first.Headroom.Rate)
+		if rv.demand.growth() != 1 && best.flood == nil && best.choice != Quota {
+			e.Start = rv.start(first, group)
+		}
+	}
+	if proposal != nil && proposal.overflow != nil {
+		e.OtherRates = rv.otherRates(proposal.allocation)
 	}
 	if proposal != nil {
 		rv.addResizes(e, proposal.partitions)
@@ -229,6 +241,16 @@ func (a allocation) withPlainHashing() allocation {
 	return plain
 }
 
+// withGroupOf returns the same topic and routing, with the consumers and the threads of a proposal.
+func (a allocation) withGroupOf(p *Proposal) allocation {
+	if a.shared {
+		a.threads = p.Consumers / a.consumers
+		return a
+	}
+	a.threads = p.Threads
+	return a.resized(p.Consumers)
+}
+
 // formula describes plain hashing on the count for even load, whether or not that fits. It is never feasible.
 func (rv reviewer) formula(a allocation) *remedy {
 	return &remedy{choice: Partitions, candidate: rv.judge(Partitions, a), ceiling: rv.ceiling, obstacle: Overloaded}
@@ -266,11 +288,23 @@ func (rv reviewer) todayBeforeGrowth(grown *Proposal) *Proposal {
 	for i, utilisation := range now.consumerLoads(a) {
 		usages[i] = usages[i].At(utilisation)
 	}
-	c := now.judge(Today, a)
+	return rv.describeToday(now, grown, a, usages)
+}
+
+// start returns Evidence.Start, given the first plan with its starting group.
+func (rv reviewer) start(first *Proposal, a allocation) *Proposal {
+	now := newRanker(rv.rollout.beforeGrowth())
+	return rv.describeToday(now, first, a, breakdown{now.model}.usages(a, breakdown{rv.model}.hotKeys()))
+}
+
+// describeToday returns a proposal with its loads at today's rate, for which the ranker and the usages are.
+func (rv reviewer) describeToday(now ranker, grown *Proposal, a allocation, usages []keyload.Usage) *Proposal {
+	c := now.judge(grown.Choice, a)
 	out := &Proposal{
-		Choice: Today, Keeps: grown.Keeps, Partitions: grown.Partitions, Consumers: grown.Consumers, Threads: grown.Threads,
+		Choice: grown.Choice, Keeps: grown.Keeps, Partitions: grown.Partitions, Consumers: grown.Consumers, Threads: grown.Threads,
 		Utilisation: c.utilisation, Loads: breakdown{rv.model}.describeLoads(a, usages), Delay: breakdown{now.model}.delay(c),
 		Imbalance: grown.Imbalance, KeepsOrder: grown.KeepsOrder, SplitShare: grown.SplitShare, SplitsAnyKey: grown.SplitsAnyKey,
+		RecordsMovedShare: grown.RecordsMovedShare, HotKeys: grown.HotKeys,
 	}
 	breakdown{now.model}.addWrites(out, a)
 	return out
@@ -300,7 +334,8 @@ func (rv reviewer) addCounts(ctx context.Context, e *Evidence, proposal *remedy)
 		hashed.threads = d.threadsToday()
 		c := CountEvidence{Hashing: rv.describeCount("", rv.typical(hashed), counter{rv.space}.carried(hashed))}
 		if differs {
-			c.Planned = new(rv.describeCount(d.remedyOf(proposal.choice), rv.onCount(proposal.candidate, n), counter{rv.space}.capacityOf(proposal.candidate, n)))
+			a := rv.onCount(proposal.candidate, n)
+			c.Planned = new(rv.describeCount(d.remedyOf(proposal.choice), a, rv.carriedOn(proposal.candidate, a)))
 		}
 		e.Counts = append(e.Counts, c)
 	}
@@ -308,19 +343,28 @@ func (rv reviewer) addCounts(ctx context.Context, e *Evidence, proposal *remedy)
 
 // onCount returns the remedy and the threads of a candidate on n partitions, each of which has a consumer of its own.
 func (rv reviewer) onCount(c *candidate, n int) allocation {
-	if c.partitions == n && c.consumers == n && (c.overflow == nil || c.threads == 1) {
+	if c.partitions == n && c.consumers == n {
 		return c.allocation
 	}
 	remedy := cmp.Or(rv.demand.remedyOf(c.choice), Partitions)
 	a := rv.layout(remedy, n)
+	a.threads = c.threads
 	if remedy == Overflow {
 		return rv.typical(rv.withOverflow(a))
 	}
-	a.threads = c.threads
 	if remedy.ListsKeys() && n > 1 { // A list needs a second partition.
 		return rv.withTable(a, rv.fittingFor(remedy, a))
 	}
 	return rv.typical(a)
+}
+
+// carriedOn returns Capacity.CarriedRate for a result of onCount. The search for a count judges the overflow router with one
+// thread for each partition, which would understate a pool of threads.
+func (rv reviewer) carriedOn(c *candidate, a allocation) float64 {
+	if a.sharesPartitions() {
+		return rv.limitRate(newRanker(rv.model).loadsOf(c.choice, a))
+	}
+	return counter{rv.space}.capacityOf(c, a.partitions)
 }
 
 func (rv reviewer) describeCount(remedy Choice, a allocation, carried float64) Capacity {
@@ -339,14 +383,33 @@ func (rv reviewer) course(a allocation, last float64) (loads []LoadAt) {
 	const steps = 12 // The load is level, and then rises steadily, so a few points show its shape.
 	for i := range steps {
 		rate := d.PeakRate * math.Pow(last/d.PeakRate, float64(i)/steps)
-		growth := rate / d.designRate()
-		grown := a.afterGrowth(growth)
-		loads = append(loads, LoadAt{rate, growth * rv.utilisation(grown), growth * rv.writeUtilisation(grown)})
+		loads = append(loads, rv.loadAt(a, rate))
 		if last <= d.PeakRate {
 			return loads
 		}
 	}
+	if horizon := d.designRate(); d.PeakRate < horizon && horizon < last { // Other charts have this figure too.
+		loads = append(loads, rv.loadAt(a, horizon))
+		slices.SortFunc(loads, func(x, y LoadAt) int { return cmp.Compare(x.Rate, y.Rate) })
+	}
 	return append(loads, LoadAt{last, d.consumerLimit() / d.ConsumerRate, d.Utilisation})
+}
+
+// otherRates returns Evidence.OtherRates.
+func (rv reviewer) otherRates(a allocation) (loads []LoadAt) {
+	// These rates are 19% apart, so a straight line between them is off by a few points. Each can cost a replay of a trace.
+	const doublings, steps = 2, 4
+	for i := -doublings * steps; i <= doublings*steps; i++ {
+		loads = append(loads, rv.loadAt(a, rv.demand.designRate()*math.Exp2(float64(i)/steps)))
+	}
+	return loads
+}
+
+// loadAt returns the loads of an allocation with the overflow router at some rate.
+func (rv reviewer) loadAt(a allocation, rate float64) LoadAt {
+	growth := rate / rv.demand.designRate()
+	grown := a.afterGrowth(growth)
+	return LoadAt{rate, growth * rv.utilisation(grown), growth * rv.writeUtilisation(grown)}
 }
 
 // addResizes sets Evidence.Resizes.

@@ -66,6 +66,30 @@ func TestLoadsBeforeTheGrowth(t *testing.T) {
 	assert.Check(t, last.Rate == start.Headroom.Rate && last.Utilisation == 0.8, last)
 }
 
+func TestEvidenceHasTheFiguresOfThePlan(t *testing.T) {
+	for _, choice := range []plan.Choice{plan.Partitions, plan.Salted, plan.Overflow, plan.ShareGroup} {
+		d := plan.Demand{PeakRate: 300, ConsumerRate: 100, GrowthPerYear: 1, HorizonYears: 1, Choice: choice}
+		if choice == plan.ShareGroup { // Its size changes by a member for each partition.
+			d.To = 2
+		}
+		a := review(t, withWhale(t, 2000, 0.1), d)
+		e, best := a.Evidence, a.Plans[0]
+		first := best.AtStart()
+		assert.Assert(t, best.Feasible && first.Consumers < best.Consumers, choice)
+		assert.Check(t, len(e.Start.Loads) == first.Consumers, "%s has %d loads", choice, len(e.Start.Loads))
+		for _, load := range []float64{e.Start.Utilisation, e.Start.Loads[0].Utilisation} {
+			assert.Check(t, scalar.EqualWithinRel(load, first.Utilisation, 1e-6), "%s: %g, want %g", choice, load, first.Utilisation)
+		}
+		assert.Equal(t, e.OtherRates != nil, choice == plan.Overflow)
+		if choice == plan.Overflow {
+			own, last := e.OtherRates[len(e.OtherRates)/2], e.OtherRates[len(e.OtherRates)-1]
+			assert.Check(t, own.Rate == 600 && scalar.EqualWithinRel(own.Utilisation, best.Utilisation, 1e-6), own)
+			even := 2400.0 / 100 / float64(min(best.Consumers, best.Partitions))
+			assert.Check(t, last.Rate == 2400 && last.Utilisation >= even*(1-1e-6), last)
+		}
+	}
+}
+
 // The whale needs 200% of a consumer, and the other keys need a third of each of the 12 consumers.
 func TestRemediesForOneHotKey(t *testing.T) {
 	const whale, others = 2.0, 1.0 / 3

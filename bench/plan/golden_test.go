@@ -90,6 +90,7 @@ func abridge(a *Advice) {
 	e.Hashing, e.Formula = short(e.Hashing), short(e.Formula)
 	e.Resizes = e.Resizes[len(e.Resizes)-1:]
 	e.BeforeGrowth = short(e.BeforeGrowth)
+	e.Start, e.OtherRates = nil, nil // TestEvidenceHasTheFiguresOfThePlan holds these against the first plan.
 	e.Keys.Largest, e.PlannedKeys = e.Keys.Largest[:1], Skew{}
 	if e.Loads != nil {
 		last := len(e.Loads.Cells[0]) - 1
