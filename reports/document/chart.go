@@ -14,6 +14,8 @@ type Chart struct {
 	Name string
 	// Title states the finding. Subtitle says what is shown, and whether it is simulated or measured.
 	Title, Subtitle string
+	// Scope stands between those two, and says which date and which consumer group the figures are for. It may be empty.
+	Scope string
 	// Notes are sentences below the plot, which explain a band or state a doubt.
 	Notes []string
 	X, Y  Axis // horizontal and vertical
@@ -129,6 +131,7 @@ type LoadPanel struct {
 	// Figures form a table below the panels. All panels of a chart have the same names, in the same order.
 	Figures []PanelFigure
 	Follows Scaling // how the values change with the controls of a [WhatIf]
+	Rate    string  // the peak that the values are for, which the panel names if it does not follow those controls
 }
 
 // A LoadBar is one bar of a [LoadPanel].

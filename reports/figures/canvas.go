@@ -43,6 +43,10 @@ func (c *canvas) draw(target vg.Canvas, chart *document.Chart, width vg.Length) 
 	}
 	c.Rectangle = rectangle(margin.X, margin.Y-slideHeight, width-margin.X, -margin.Y)
 	c.group(`class="title"`, func() { c.putAtTop(c.title(chart.Title)) })
+	if chart.Scope != "" {
+		c.group(`class="scope"`, func() { c.caption(chart.Scope, subtitleStyle.in(ink)) })
+		c.Max.Y += captionGap // The subtitle continues this text.
+	}
 	c.group(`class="subtitle"`, func() { c.caption(chart.Subtitle, subtitleStyle) })
 	c.Max.Y -= sectionGap - captionGap
 
@@ -103,17 +107,23 @@ func (c *canvas) title(text string) block {
 	for style.size > least && (!c.slide || style.width(c.escape(text)) > c.Size().X) {
 		style.size -= 0.5
 	}
-	return c.block(text, style, c.Size().X, maxCaptionLines)
+	return c.block(text, style, c.Size().X, c.captionLines())
 }
 
-const maxCaptionLines = 8
+// captionLines is the most that a title or a sentence may take. A phone needs three times the lines of a slide for the same text.
+func (c *canvas) captionLines() int {
+	if c.slide {
+		return 8
+	}
+	return 24
+}
 
 // caption writes wrapped text at the top of the free area.
 func (c *canvas) caption(text string, style style) { c.putAtTop(c.sentences(text, style)) }
 
 // sentences wraps text to the width of the free area. It breaks two lines between sentences if it can.
 func (c *canvas) sentences(text string, style style) block {
-	wrapped, _ := c.block(text, style, c.Size().X, maxCaptionLines).brokenAt(". ", c.Size().X)
+	wrapped, _ := c.block(text, style, c.Size().X, c.captionLines()).brokenAt(". ", c.Size().X)
 	return wrapped
 }
 

@@ -9,6 +9,8 @@ import (
 	"gonum.org/v1/plot/vg/recorder"
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
+
+	"github.com/keyspread/keyspread/reports/document"
 )
 
 func TestEverySampleIsAGoodSlide(t *testing.T) {
@@ -23,6 +25,29 @@ func TestNoTextsCollideOnANarrowPage(t *testing.T) {
 			width := vg.Length(pixels) / zoomAt(pixels)
 			d := drawingOf(t, chart, width)
 			assert.Check(t, is.Len(textFaults(d.texts, width, d.height), 0), "%s at %d pixels", name, pixels)
+		}
+	}
+}
+
+func TestLongNamesOfLinesStayWholeOnAPhone(t *testing.T) {
+	for _, names := range [][]string{
+		{"key hashing", "at 22,000 records/s, if keys hash badly", "overflow", "if the load were even"},
+		{"12 partitions, 12 consumers", "24 partitions, 24 consumers", "48 partitions, 48 consumers", "the plan's 7 consumers on 24 partitions"},
+	} {
+		chart := &document.Chart{Title: "Growth", Limit: 0.8}
+		for i, name := range names {
+			chart.AddPoint(name, 0, 0.1)
+			chart.AddPoint(name, 1, 0.2*float64(i+1))
+		}
+		width := minWidth / zoomAt(minWidth)
+		d := drawingOf(t, chart, width)
+		assert.Check(t, is.Len(textFaults(d.texts, width, d.height), 0))
+		var lines []string
+		for _, text := range d.texts {
+			lines = append(lines, text.text)
+		}
+		for _, name := range names {
+			assert.Check(t, is.Contains(strings.Join(lines, " "), name))
 		}
 	}
 }

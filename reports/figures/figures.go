@@ -58,7 +58,7 @@ func Render(chart *document.Chart, format document.Format) ([]byte, error) {
 //
 //   - "bars" has a panel's paths. Its data-panel is JSON, with the fields of the type panelData in loadbars.go.
 //   - "rule" has the line and the label of the utilisation data-value, in a plot from data-bottom to data-top.
-//   - "title" and "subtitle" have those texts, and "reviewed" has all else that holds only for the given values.
+//   - "title", "scope" and "subtitle" have those texts, and "reviewed" has all else that holds only for the given values.
 //
 // Inline fails in the same cases as [Render].
 func Inline(chart *document.Chart, width int) ([]byte, error) {
@@ -71,7 +71,7 @@ func Inline(chart *document.Chart, width int) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	name := strings.TrimSpace(document.EscapeText(chart.Title + ". " + chart.Subtitle))
+	name := strings.TrimSpace(document.EscapeText(chart.Title + ". " + strings.TrimSpace(chart.Scope+" "+chart.Subtitle)))
 	return svg.element(vg.Length(width), height*zoom, zoom, name), nil
 }
 

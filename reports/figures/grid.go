@@ -127,8 +127,19 @@ func partOf(g document.Grid, from, to int) document.Grid {
 	return part
 }
 
-func gridRowHeight(row document.GridRow) vg.Length {
-	notes := min(1, len(row.Remark))
+// gridName returns the name and the remark of a row. Only a slide is short of height, and so has one line for each.
+func (c *canvas) gridName(p gridPart, row document.GridRow) (name, remark block) {
+	lines := 3
+	if c.slide {
+		lines = 1
+	}
+	style := rowStyle(document.BarRow{Bound: row.Bound}, labelStyle.size)
+	return c.block(row.Name, style, p.names-wordGap, lines), c.block(row.Remark, smallStyle, p.names-wordGap, lines)
+}
+
+func (c *canvas) gridRowHeight(p gridPart, row document.GridRow) vg.Length {
+	name, remark := c.gridName(p, row)
+	notes := max(0, len(name.lines)+len(remark.lines)-1)
 	for _, cell := range row.Cells {
 		notes = max(notes, len(cell.Notes))
 	}
@@ -142,19 +153,23 @@ func (c *canvas) gridPart(p gridPart, only bool) {
 	if c.slide && only {
 		spare := c.Size().Y - captionGap
 		for _, row := range p.Rows {
-			spare -= gridRowHeight(row)
+			spare -= c.gridRowHeight(p, row)
 		}
 		stretch = clamp(spare/vg.Length(len(p.Rows)), 0, maxStretch)
 	}
 	for _, row := range p.Rows {
 		top := c.Max.Y
-		c.Max.Y -= gridRowHeight(row) + stretch
+		c.Max.Y -= c.gridRowHeight(p, row) + stretch
 		c.StrokeLine2(gridLine, c.Min.X, c.Max.Y, c.cellLeft(p, len(p.Columns)), c.Max.Y)
 
-		y := (top + c.Max.Y + noteLine*vg.Length(min(1, len(row.Remark)))) / 2
-		name := rowStyle(document.BarRow{Bound: row.Bound}, labelStyle.size)
-		c.write(name, c.Min.X, y, draw.XLeft, name.fit(c.escape(row.Name), p.names-wordGap))
-		c.write(smallStyle, c.Min.X, y-noteLine, draw.XLeft, smallStyle.fit(c.escape(row.Remark), p.names-wordGap))
+		name, remark := c.gridName(p, row)
+		y := (top + c.Max.Y + noteLine*vg.Length(len(name.lines)+len(remark.lines)-1)) / 2
+		for _, text := range []block{name, remark} {
+			for _, line := range text.lines {
+				c.write(text.style, c.Min.X, y, draw.XLeft, line)
+				y -= noteLine
+			}
+		}
 		for i, cell := range row.Cells {
 			if hasValue(cell) {
 				c.gridCell(p, row, i, rectangle(c.cellLeft(p, i), c.Max.Y+cellGap/2, c.cellLeft(p, i+1)-cellGap, top-cellGap/2))

@@ -184,6 +184,8 @@ type marginLabel struct {
 
 const marginGap = 14 // between a plot and the labels in its margin; leader lines cross it
 
+const marginLeading = 2 // between two labels in a margin
+
 // marginWidth returns the room that labels need to the right of a plot.
 func marginWidth(labels []marginLabel) (width vg.Length) {
 	for _, label := range labels {
@@ -209,7 +211,7 @@ func (c *canvas) margin(plot vg.Rectangle, labels []marginLabel) {
 // stack returns the tops of labels that are sorted from top to bottom. Labels that would overlap form a pile, which
 // stands where it displaces them least on average.
 func stack(labels []marginLabel, floor, ceiling vg.Length) (tops []vg.Length) {
-	const gap, firmWeight = 2, 8
+	const gap, firmWeight = marginLeading, 8
 	type pile struct {
 		count          int
 		weight, height vg.Length

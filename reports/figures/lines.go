@@ -109,15 +109,31 @@ func (c *canvas) lineLegend(panels []*linePanel) {
 				references++
 			}
 		}
-		p.legend = references > maxReferences || len(p.series)-references > maxLabelled
+		p.legend = references > maxReferences || len(p.series)-references > maxLabelled || !c.slide && !c.marginHolds(p)
 		for _, s := range p.series {
-			name := labelStyle.fit(c.escape(s.name), max(c.Size().X/2-3*panelGap, 300))
+			name := c.escape(s.name)
+			if c.slide { // A slide has no height to spare for a second line.
+				name = labelStyle.fit(name, c.Size().X/2-3*panelGap)
+			}
 			if p.legend && !slices.ContainsFunc(entries, func(e legendEntry) bool { return e.label == name }) {
 				entries = append(entries, legendEntry{name, s.line})
 			}
 		}
 	}
 	c.legend(entries...)
+}
+
+// marginHolds reports whether the names of all series and rules fit beside a plot that is not on a slide.
+func (c *canvas) marginHolds(p *linePanel) bool {
+	var height vg.Length
+	for _, s := range p.series {
+		height += c.marginText(s.name, s.nameStyle(), maxMarginLines).height()
+	}
+	for _, r := range p.rules() {
+		height += c.marginText(r.name, r.style, maxMarginLines).height()
+	}
+	const filled = 0.8 // In a fuller margin, the names would be far from their lines.
+	return height <= filled*c.plotHeight(0)
 }
 
 // lineRow draws panels of the given width, whose plots are level.
@@ -293,14 +309,32 @@ func (s series) nameStyle() style {
 	return style
 }
 
-// marginLabels returns the names of the series and the rules, with the height at which each ends.
+const maxMarginLines = 5
+
+func (c *canvas) marginText(name string, style style, lines int) block {
+	const widest = 175
+	return c.balanced(name, style, min(widest, 0.29*c.Size().X), lines)
+}
+
+// marginLabels returns the names of the series and the rules, with the height at which each ends. They get as many lines as
+// the height of the plot allows, so a long name can use what the short ones leave.
 func (c *canvas) marginLabels(p *linePanel) (labels []marginLabel) {
-	const widest, maxLines = 175, 4
-	rules := p.rules()
-	// Each label may have its share of the height.
-	lines := int(clamp((p.y.end-p.y.start)/vg.Length(len(p.series)+len(rules))/(labelStyle.leading()+2), 1, maxLines))
+	for lines := maxMarginLines; lines > 0; lines-- {
+		labels = c.marginLabelsIn(p, lines)
+		var height vg.Length
+		for _, label := range labels {
+			height += label.text.height() + marginLeading
+		}
+		if height <= p.y.end-p.y.start {
+			break
+		}
+	}
+	return labels
+}
+
+func (c *canvas) marginLabelsIn(p *linePanel, lines int) (labels []marginLabel) {
 	add := func(name string, style style, value float64, firm bool) {
-		if text := c.balanced(name, style, min(widest, 0.29*c.Size().X), lines); len(text.lines) > 0 {
+		if text := c.marginText(name, style, lines); len(text.lines) > 0 {
 			labels = append(labels, marginLabel{text, vg.Point{Y: p.y.at(value)}, firm})
 		}
 	}
@@ -309,7 +343,7 @@ func (c *canvas) marginLabels(p *linePanel) (labels []marginLabel) {
 			add(s.name, s.nameStyle(), s.last().Y, false)
 		}
 	}
-	for _, r := range rules {
+	for _, r := range p.rules() {
 		add(r.name, r.style, r.value, true)
 	}
 	return labels

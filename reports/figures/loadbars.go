@@ -52,6 +52,7 @@ func onPixel(x vg.Length) vg.Length { return vg.Length(math.Round(2*float64(x)) 
 // panelData is what a script needs to draw the bars of a panel anew. Positions are those of the paths, so Y grows upwards.
 type panelData struct {
 	Follows document.Scaling `json:"follows"`
+	Rate    string           `json:"rate,omitempty"`
 	Bottom  float32          `json:"bottom"`
 	Top     float32          `json:"top"`
 	// Free is the X and the Y of a place for one centred line of text.
@@ -65,7 +66,7 @@ func scriptAttributes(l *loadChart, p loadPlot, free vg.Length) string {
 	if l.Limit == 0 {
 		return `class="shares"`
 	}
-	data := panelData{p.Follows, float32(p.Min.Y), float32(p.Max.Y), [2]float32{float32(middle(p.Rectangle).X), float32(free)}, nil}
+	data := panelData{p.Follows, document.EscapeText(p.Rate), float32(p.Min.Y), float32(p.Max.Y), [2]float32{float32(middle(p.Rectangle).X), float32(free)}, nil}
 	number := func(x float64, digits int) json.Number { return json.Number(fmt.Sprintf("%.*g", digits, x)) }
 	for _, bar := range p.bars() {
 		left, right := number(float64(bar.left), 4), number(float64(bar.right), 4)

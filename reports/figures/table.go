@@ -195,7 +195,10 @@ func (c *canvas) barTable(chart *document.Chart) error {
 // fitTable chooses the most generous type with which the table fits the slide, or else the smallest with whole names.
 // It reports whether the columns can stand side by side.
 func (c *canvas) fitTable(t *table) bool {
-	const wholeName = 4
+	wholeName := 4
+	if !c.slide { // The names have less width there, but the height is free.
+		wholeName = 8
+	}
 	for _, try := range []struct {
 		size      vg.Length
 		nameLines int
