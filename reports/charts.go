@@ -138,6 +138,9 @@ type Charts struct {
 	// When says for what time the figures hold, as in "in 2 years"; see [InYears]. It is empty for today's traffic.
 	When string
 
+	// GroupName names the consumer group that the figures are for, as in "billing"; see [Scope]. It may be empty.
+	GroupName string
+
 	// Target is the highest utilisation that counts as healthy, where 1 is full capacity. The default is
 	// [metrics.UtilisationLimit], which is 0.8. [ChartsOf] sets it to the target of the results.
 	Target float64
@@ -241,6 +244,7 @@ func (c *Charts) newChart(name ChartName, title string, subtitle ...string) *doc
 	}
 	return &document.Chart{
 		Name: string(name), Title: title, Subtitle: strings.Join(distinct(subtitle), " "), Notes: slices.Clone(c.Notes), Wide: true,
+		Scope: Scope{GroupName: c.GroupName}.String(),
 	}
 }
 

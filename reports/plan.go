@@ -27,6 +27,9 @@ type PlanCharts struct {
 	// Source names the input at the start of each subtitle, as in "orders.csv". It may be empty.
 	Source string
 
+	// GroupName names the consumer group that the advice is for, as in "billing"; see [Scope]. It may be empty.
+	GroupName string
+
 	// Notes are sentences to print below every chart. ChartsOfPlan sets them to the [Cautions] of the advice.
 	Notes []string
 
@@ -81,7 +84,7 @@ func (c *PlanCharts) Chart(name ChartName) (*document.Chart, error) {
 	case Keys:
 		chart, needs = c.keys(), "real keys, a hot key or tenants"
 	case Churn:
-		chart, needs = c.churn(), "records that the client places by their key"
+		chart, needs = within(c.scopeOver("at any date and rate", anySize), c.churn()), "records that the client places by their key"
 	case Tenants:
 		chart, needs = c.tenants(), "traffic with several tenants"
 	case Lag:
@@ -132,6 +135,36 @@ func (c *PlanCharts) hasHorizon() bool { return c.advice.Need.Rate != c.advice.D
 
 func (c *PlanCharts) hasOldKey() bool { return c.advice.Find(plan.NewKey).Choice != "" }
 
+// scope returns the scope of figures at the rate of the plans.
+func (c *PlanCharts) scope(group string) Scope {
+	s := Scope{Rate: c.rate(c.advice.Need.Rate), GroupName: c.GroupName, Group: group}
+	if c.hasHorizon() {
+		s.When = InYears(c.advice.Demand.HorizonYears)
+	}
+	return s
+}
+
+// scopeOver is like scope for figures that are not for one rate.
+func (c *PlanCharts) scopeOver(when, group string) Scope {
+	return Scope{When: when, GroupName: c.GroupName, Group: group}
+}
+
+// within gives a chart its scope. The chart may be nil.
+func within(s Scope, chart *document.Chart) *document.Chart {
+	if chart != nil {
+		chart.Scope = s.String()
+	}
+	return chart
+}
+
+// sharedGroup names the group of some options if they all have the same, and otherwise returns the given text.
+func sharedGroup(options []Option, otherwise string) string {
+	if len(distinctBy(options, Option.group)) > 1 {
+		return otherwise
+	}
+	return options[0].group()
+}
+
 // chartsFor returns the charts for one key of the traffic, at the rate of the plans. They show either consumers or writes.
 func (c *PlanCharts) chartsFor(keys plan.Skew, writes bool) *Charts {
 	a := c.advice
@@ -147,6 +180,9 @@ func (c *PlanCharts) chartsFor(keys plan.Skew, writes bool) *Charts {
 	}
 	if c.hasHorizon() {
 		charts.When = InYears(a.Demand.HorizonYears)
+	}
+	if a.Window == nil && charts.assumed(finding.PeakRate) == "" { // The scope has all there is to say about the rate.
+		charts.PeakRate = units.Rate{}
 	}
 	if t := c.evidence.Tenants; t != nil {
 		charts.Tenants = t.Tenants
@@ -284,8 +320,8 @@ func (c *PlanCharts) capacityOption(at plan.Capacity, writes bool) Option {
 	case choice == plan.ShareGroup:
 		o.Line = fmt.Sprintf("a share group, %s per partition", units.Plural(at.Threads, "consumer"))
 		o.Consumers, o.Threads = at.Partitions*at.Threads, 1
-	case at.Threads > 1:
-		o.Line = fmt.Sprintf("%s, %d threads", o.Noun, at.Threads)
+	case at.Threads > 1 || cmp.Or(c.advice.Proposed(), c.best).Threads > 1: // One thread must not be taken for the plan's pool.
+		o.Line = fmt.Sprintf("%s, %s", o.Noun, units.Plural(at.Threads, "thread"))
 	}
 	if at.Remedy == "" && at.Threads > c.evidence.Counts[0].Hashing.Threads {
 		o.Colour = colourOfChoice(plan.Threads)

@@ -16,39 +16,56 @@ import (
 
 // This file has the charts of a plan. A method returns nil if its chart does not apply.
 
-// load shows what happens without the plan, and with it. With growth, today's load comes first.
-func (c *PlanCharts) load() *document.Chart {
-	e, writes := c.evidence, c.showsWrites()
-	var plans []*plan.Proposal
-	var options []Option
-	add := func(p *plan.Proposal, o Option) { plans, options = append(plans, p), append(options, o) }
+// A loadPanel is what one panel of the chart "load" shows.
+type loadPanel struct {
+	Option
+	plan  *plan.Proposal
+	early bool // The figures are for today's rate, although the plans are for a later one.
+}
+
+// loadPanels returns what happens without the plan, and with it. With growth, today's loads come first.
+func (c *PlanCharts) loadPanels(writes bool) (panels []loadPanel) {
+	e, proposed := c.evidence, c.advice.Proposed()
+	changes := proposed != nil && (!c.isBaseline(proposed) || c.advice.Today == nil)
 	if now := e.BeforeGrowth; now != nil {
-		o := c.option(now, writes)
-		o.Name = "Today"
-		add(now, o)
+		panels = append(panels, loadPanel{c.baseline(now, writes), now, true})
+	}
+	if start := e.Start; start != nil && changes && (c.advice.Today == nil || !c.isBaseline(start) || start.Threads != e.Hashing.Threads) {
+		o := c.option(start, writes)
+		o.Noun, o.Chosen = "the plan", true
+		panels = append(panels, loadPanel{o, start, true})
 	}
 	if f := e.Formula; f != nil && f != e.Hashing && !c.isBaseline(f) {
-		add(f, c.baseline(f, writes))
+		panels = append(panels, loadPanel{c.baseline(f, writes), f, false})
 	}
-	proposed := c.advice.Proposed()
 	if proposed == nil || !c.isBaseline(proposed) || c.advice.Today != nil {
-		add(e.Hashing, c.baseline(e.Hashing, writes))
+		panels = append(panels, loadPanel{c.baseline(e.Hashing, writes), e.Hashing, false})
 	}
-	if proposed != nil && (!c.isBaseline(proposed) || c.advice.Today == nil) {
-		add(proposed, c.proposal(proposed, writes))
+	if changes {
+		panels = append(panels, loadPanel{c.proposal(proposed, writes), proposed, false})
 	}
+	return panels
+}
 
-	charts := c.chartsForBothKeys(writes)
-	if e.BeforeGrowth != nil {
-		charts.PeakRate = units.Rate{} // Each panel has its own.
+func (c *PlanCharts) load() *document.Chart {
+	e, writes, proposed := c.evidence, c.showsWrites(), c.advice.Proposed()
+	panels := c.loadPanels(writes)
+	var options []Option
+	for _, p := range panels {
+		options = append(options, p.Option)
 	}
-	chart := charts.Load(options...)
-	for i, p := range plans {
-		chart.LoadPanels[i].Follows = scalingOf(p, writes)
+	charts := c.chartsForBothKeys(writes)
+	if panels[0].early {
+		charts.PeakRate = units.Rate{} // The scope has both.
+	}
+	scope := c.scope(sharedGroup(options, "as each panel says"))
+	chart := within(scope, charts.Load(options...))
+	for i, p := range panels {
+		chart.LoadPanels[i].Follows, chart.LoadPanels[i].Rate = scalingOf(p.plan, writes), scope.Rate.Format()
 	}
 	switch last := options[len(options)-1]; {
-	case e.BeforeGrowth != nil:
-		c.labelGrowth(chart, charts, options)
+	case panels[0].early:
+		c.labelGrowth(chart, charts, panels, scope)
 	case c.best.Feasible && c.best.LetsBurstsWait() && !writes:
 		chart.Title = fmt.Sprintf("The busiest consumer reaches %s in bursts, which drain within the latency target", charts.percent(last.Utilisation))
 	case len(options) > 1 && !c.best.Feasible && options[0].meets(charts.target()), last.Chosen && last.Utilisation >= options[0].Utilisation:
@@ -60,17 +77,23 @@ func (c *PlanCharts) load() *document.Chart {
 	if proposed != nil {
 		addNotes(chart, levelNote(proposed))
 	}
-	if e.Formula != nil && plans[0] == e.Formula {
+	if slices.ContainsFunc(panels, func(p loadPanel) bool { return p.plan == e.Formula }) {
 		addNotes(chart, fmt.Sprintf("The count for even load is the usual formula: %s, divided by %s for each partition.",
 			c.rate(c.advice.Need.Rate).InWords(), c.rate(c.advice.Need.PartitionRate).InWords()))
 	}
 	return chart
 }
 
+// threadsNote explains why a line for overflow with threads can fall, and rise again.
+const threadsNote = "With overflow, the busiest thread can get less when more of its hot key is diverted, so the load can fall as well as rise."
+
 // levelNote explains why a load is the same at several rates. It is empty for a plan whose load follows the rate.
 func levelNote(p *plan.Proposal) string {
 	if p.Remedy() != plan.Overflow {
 		return ""
+	}
+	if p.Threads > 1 {
+		return threadsNote
 	}
 	return "Overflow diverts the load above a set level to other partitions, so the highest load stays near that level until all are full."
 }
@@ -86,25 +109,42 @@ func scalingOf(p *plan.Proposal, writes bool) document.Scaling {
 	return document.AsConsumer
 }
 
-// labelGrowth gives each panel its time and its rate. The options are today, the same after the growth, and any change.
-func (c *PlanCharts) labelGrowth(chart *document.Chart, charts *Charts, options []Option) {
-	a, panels := c.advice, chart.LoadPanels
-	later := c.rate(a.Need.Rate).InWords()
-	panels[0].Name = "Today: " + c.rate(a.Demand.PeakRate).InWords()
-	panels[0].Follows = "" // The controls of a page set the rate after the growth.
-	panels[1].Name = fmt.Sprintf("Unchanged, %s: %s", charts.When, later)
-	today, unchanged := charts.percent(options[0].Utilisation), charts.percent(options[1].Utilisation)
-	chart.Title = fmt.Sprintf("Without a change, the busiest %s goes from %s today to %s %s", charts.worker(), today, unchanged, charts.When)
-	if len(options) < 3 {
+// labelGrowth gives each panel its date, and the chart a title and a scope for both dates.
+func (c *PlanCharts) labelGrowth(chart *document.Chart, charts *Charts, panels []loadPanel, later Scope) {
+	rate := c.rate(c.advice.Demand.PeakRate)
+	when := fmt.Sprintf("today, at a peak of %s, and %s, at %s", rate.InWords(), later.When, later.Rate.InWords())
+	within(c.scopeOver(when, later.Group), chart)
+	var today, grown []string // the loads without a change, and with it
+	for i, p := range panels {
+		panel, date, name := chart.LoadPanels[i], later.When, p.Noun
+		if p.early {
+			date, today = "today", append(today, charts.percent(p.Utilisation))
+			panel.Follows, panel.Rate = "", rate.Format() // The controls of a page set the rate after the growth.
+		} else {
+			grown = append(grown, charts.percent(p.Utilisation))
+		}
+		if p.plan == c.evidence.BeforeGrowth || p.plan == c.evidence.Hashing && c.advice.Today != nil {
+			name = "unchanged"
+		}
+		panel.Name = fmt.Sprintf("%s: %s", wording.Capitalise(date), name)
+	}
+	worker, last := charts.worker(), panels[len(panels)-1]
+	if c.advice.Today == nil {
+		chart.Title = fmt.Sprintf("With the plan, the busiest %s is at %s today, and at %s %s", worker, today[0], grown[len(grown)-1], later.When)
 		return
 	}
-	changed := options[2]
-	panels[2].Name = fmt.Sprintf("%s, %s: %s", wording.Capitalise(changed.Noun), charts.When, later)
-	if changed.Utilisation <= 1 {
-		after := charts.percent(changed.Utilisation)
+	chart.Title = fmt.Sprintf("Without a change, the busiest %s goes from %s today to %s %s", worker, today[0], grown[0], later.When)
+	switch {
+	case len(grown) < 2 || last.Utilisation > 1:
+	case len(today) > 1:
 		chart.Title = firstThatFits(
-			fmt.Sprintf("The busiest %s is at %s today; %s, %s unchanged or %s with %s", charts.worker(), today, charts.When, unchanged, after, changed.Noun),
-			fmt.Sprintf("The highest load is %s today; %s, %s unchanged or %s with %s", today, charts.When, unchanged, after, changed.Noun),
+			fmt.Sprintf("The plan takes the busiest %s from %s to %s today, and from %s to %s %s", worker, today[0], today[1], grown[0], grown[1], later.When),
+			fmt.Sprintf("The plan takes the highest load from %s to %s today, and from %s to %s %s", today[0], today[1], grown[0], grown[1], later.When),
+			chart.Title)
+	default:
+		chart.Title = firstThatFits(
+			fmt.Sprintf("The busiest %s is at %s today; %s, %s unchanged or %s with %s", worker, today[0], later.When, grown[0], grown[1], last.Noun),
+			fmt.Sprintf("The highest load is %s today; %s, %s unchanged or %s with %s", today[0], later.When, grown[0], grown[1], last.Noun),
 			chart.Title)
 	}
 }
@@ -119,7 +159,7 @@ func (c *PlanCharts) strategies() *document.Chart {
 		options = append(options, c.option(p, writes))
 	}
 	charts := c.chartsForBothKeys(writes)
-	chart := charts.Strategies(options...)
+	chart := within(c.scope(sharedGroup(options, options[0].group()+", unless a row differs")), charts.Strategies(options...))
 	for i, p := range c.Compared {
 		chart.Table.Rows[i].Remark = sizesBeyondName(p, c.Compared[0])
 	}
@@ -198,7 +238,10 @@ func (c *PlanCharts) partitions() *document.Chart {
 	if c.best.Feasible {
 		mark("the plan's count", c.best.Partitions)
 	}
-	chart := charts.Partitions(marks, options...)
+	chart := within(c.scope(groupOnLines(own)), charts.Partitions(marks, options...))
+	if slices.ContainsFunc(slices.Concat(judged, planned), func(at plan.Capacity) bool { return at.Remedy == plan.Overflow && at.Threads > 1 }) {
+		addNotes(chart, threadsNote)
+	}
 	if !c.best.Feasible {
 		if way := a.Proposed(); way != nil && planned != nil {
 			c.markGroup(chart, charts, way, "the way out", c.capacityOption(planned[indexOfCount(planned, way.Partitions)], writes))
@@ -215,6 +258,14 @@ func (c *PlanCharts) partitions() *document.Chart {
 	return chart
 }
 
+// groupOnLines names the group of the charts that compare counts.
+func groupOnLines(at plan.Capacity) string {
+	if at.Remedy == plan.ShareGroup {
+		return "on the lines, a size that follows the partition count"
+	}
+	return "on the lines, a consumer for each partition"
+}
+
 // markGroup says how the group of a plan differs from that of the line, and marks its load if that differs too.
 func (c *PlanCharts) markGroup(chart *document.Chart, charts *Charts, p *plan.Proposal, name string, onLine Option) {
 	o := c.option(p, charts.WriteLimit.PerSecond > 0)
@@ -222,11 +273,10 @@ func (c *PlanCharts) markGroup(chart *document.Chart, charts *Charts, p *plan.Pr
 	otherLoad := load != charts.percent(onLine.Utilisation)
 	if otherLoad {
 		at := document.Point{X: float64(o.Partitions), Y: o.Utilisation}
-		chart.Marks = append(chart.Marks, document.Mark{Name: name + ": " + load, Point: at, Tone: document.Recommended})
+		chart.Marks = append(chart.Marks, document.Mark{Name: fmt.Sprintf("%s, %s: %s", name, o.group(), load), Point: at, Tone: document.Recommended})
 	}
 	if otherLoad || o.Consumers < onLine.Consumers || o.Threads != onLine.Threads {
-		addNotes(chart, fmt.Sprintf("On the lines, each partition has its own consumer. %s runs %s.",
-			wording.Capitalise(name), o.group()))
+		addNotes(chart, fmt.Sprintf("%s runs %s at this rate.", wording.Capitalise(name), o.group()))
 	}
 }
 
@@ -323,6 +373,7 @@ func (c *PlanCharts) growth() *document.Chart {
 		own.CarriedRate = p.Headroom.Rate
 	case !p.Feasible:
 		own.CarriedRate = max(own.CarriedRate, p.Headroom.Rate)
+	case own.Remedy == plan.Overflow && own.Threads > 1: // The rates of the advice are for one thread.
 	case start.Threads == p.Threads:
 		own.CarriedRate = max(p.CarriedRate, a.CountLastsTo(start))
 	default:
@@ -346,7 +397,8 @@ func (c *PlanCharts) growth() *document.Chart {
 	}
 	reached := fmt.Sprintf("With %s, the target is reached at %s.", units.Plural(own.Partitions, "partition"), c.roughRate(own.CarriedRate))
 	twoLimits := false
-	if !isWhole && units.Round(start.Headroom.Rate, 3) != units.Round(own.CarriedRate, 3) {
+	// Loads that are proportional to the rate have the same line if they reach the target at the same rate.
+	if !isWhole && (own.Course != nil || units.Round(start.Headroom.Rate, 3) != units.Round(own.CarriedRate, 3)) {
 		group := c.option(start, writes)
 		group.Noun = "the plan's " + units.Plural(start.Consumers, "consumer")
 		if p.Choice == plan.Today {
@@ -361,12 +413,16 @@ func (c *PlanCharts) growth() *document.Chart {
 			outlook.Schedule = p.Schedule
 		}
 	}
-	chart := charts.Growth(outlook)
+	group := groupOnLines(own)
+	if outlook.Group != nil {
+		group = "as each line says"
+	}
+	chart := within(c.scopeOver("from today to the horizon "+charts.When, group), charts.Growth(outlook))
 	if twoLimits && outlook.Group != nil {
 		chart.Y.Label = "load of the busiest partition or consumer at the peak, whichever is higher"
 	}
-	if allowsForLuck && (!isWhole || neighbours != nil) {
-		addNotes(chart, "The line of each count allows for unlucky hashing: in 9 of 10 cases, the load is lower.")
+	if allowsForLuck && own.Course == nil && (!isWhole || neighbours != nil) {
+		addNotes(chart, "Unlike the other figures, the line of each count allows for unlucky hashing: in 9 of 10 cases, the load is lower.")
 	}
 	addNotes(chart, levelNote(p))
 	addNotes(chart, reached)
@@ -403,13 +459,18 @@ func (c *PlanCharts) timeline() *document.Chart {
 		return nil
 	}
 	charts := c.chartsFor(e.Keys, false)
-	if c.hasHorizon() {
-		charts.PeakRate, charts.When = c.rate(c.advice.Demand.PeakRate), "today"
-	}
 	o := c.option(e.Hashing, false)
+	scope := c.scope(o.group())
+	if c.hasHorizon() {
+		scope.Rate, scope.When = c.rate(c.advice.Demand.PeakRate), "today"
+		charts.PeakRate, charts.When = scope.Rate, scope.When
+	}
 	o.Noun = ChoiceNoun(cmp.Or(e.Hashing.Remedy(), plan.Partitions))
-	return charts.Timeline(e.Loads, o)
+	return within(scope, charts.Timeline(e.Loads, o))
 }
+
+// anySize is the group of figures that do not depend on it.
+const anySize = "of any size"
 
 func (c *PlanCharts) keys() *document.Chart {
 	keys := c.evidence.Keys
@@ -420,7 +481,7 @@ func (c *PlanCharts) keys() *document.Chart {
 	if chart != nil && c.hasOldKey() {
 		addNotes(chart, "These are the values of today's key.")
 	}
-	return chart
+	return within(c.scope(anySize), chart)
 }
 
 // churn starts from today's count, because a change from there is what the reader must approve, or else from the plan's.
@@ -458,7 +519,8 @@ func (c *PlanCharts) tenants() *document.Chart {
 	if review == nil || review.Surge == nil {
 		return nil
 	}
-	return c.chartsFor(c.evidence.PlannedKeys, false).Surge(review.Surge, c.advice.Today == nil)
+	s := review.Surge
+	return within(SurgeScope(c.scope(""), s), c.chartsFor(c.evidence.PlannedKeys, false).Surge(s, c.advice.Today == nil))
 }
 
 func (c *PlanCharts) lag() *document.Chart {
@@ -474,7 +536,9 @@ func (c *PlanCharts) lag() *document.Chart {
 		after.Run = e.After
 		options = append(options, after)
 	}
-	chart := c.chartsForBothKeys(false).Lag(options...)
+	last := options[len(options)-1]
+	group := sharedGroup(options, fmt.Sprintf("%s, but %s under the plan", before.group(), last.group()))
+	chart := within(c.scope(group), c.chartsForBothKeys(false).Lag(options...))
 	switch {
 	case chart == nil:
 	case e.Replayed && isRetimed(e.Before): // The chart says so.
