@@ -1,6 +1,9 @@
 package document
 
+import "github.com/keyspread/keyspread/bench/units"
+
 // A Decision opens a page for people who approve a change. HTML and Markdown output show it in place of failed checks.
+// On an HTML page, the facts and the first table of its document follow it, and then the legend as the key to that table.
 type Decision struct {
 	Status Tone // Fine, AtRisk or Overloaded
 	// Each of these is a few sentences at most.
@@ -12,17 +15,21 @@ type Decision struct {
 type Fact struct{ Label, Text string }
 
 // A WhatIf gives an HTML page two controls, which rescale its [Loads] and the cells that have a [Rescale].
+// The page marks all other figures with the rates that they are still for.
 type WhatIf struct {
 	Rate, Throughput Control // the topic's rate, and what one consumer processes
 	// These are the highest utilisations that fit, of a consumer and of a partition's write throughput.
 	Limit, WriteLimit float64
+	// Reviewed names the rates of the figures that do not follow, as in "5,000 records/s today and 7,500 records/s in a year".
+	Reviewed string
+	// RecordBytes converts between rates in records and in bytes. If it is 0, the controls accept only their own unit.
+	RecordBytes float64
 }
 
-// A Control is a positive number that the reader can change.
+// A Control is a positive rate that the reader can change, in any spelling of [units.ParseRate].
 type Control struct {
-	Label string  // names the quantity
-	Value float64 // the initial value, in Unit
-	Unit  string  // follows the number, as in "/s" or "MB/s"
+	Label string     // names the quantity
+	Value units.Rate // the initial value
 }
 
 // A Rescale says how a cell follows the controls of a [WhatIf].
@@ -32,6 +39,9 @@ type Rescale struct {
 	// proportional to the rate alone, or 0.
 	Consumer float64 `json:"consumer,omitempty"`
 	Write    float64 `json:"write,omitempty"`
+	// Course takes the place of those two if the loads are not proportional to the rate. Each point has a multiple of the rate,
+	// and both utilisations at that rate. The multiples ascend, and the cell needs a new run outside them.
+	Course [][3]float64 `json:"course,omitempty"`
 	// Caveat is a part of a verdict that holds at any rate, such as "reorders".
 	Caveat string `json:"caveat,omitempty"`
 	// Unconfirmed says that only a new run can show that a verdict is "fits".

@@ -14,9 +14,7 @@ import (
 	"fmt"
 	"html/template"
 	"io"
-	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/units"
@@ -30,6 +28,8 @@ var (
 	style string
 	//go:embed page.js
 	script string
+	//go:embed rates.js
+	ratesScript string
 	//go:embed whatif.js
 	whatIfScript string
 )
@@ -38,7 +38,7 @@ var (
 // table, the page shows the first 1,000 rows and the number of all rows.
 // Encode returns an error if a chart cannot be drawn, or if a row source or w fails.
 func Encode(w io.Writer, d *document.Document) error {
-	funcs := template.FuncMap{"text": document.EscapeText, "code": document.EscapeCode, "commandParts": document.CommandParts, "input": newInput}
+	funcs := template.FuncMap{"text": document.EscapeText, "code": document.EscapeCode, "commandParts": document.CommandParts}
 	page, err := template.New("page").Funcs(funcs).Parse(markup)
 	if err != nil {
 		return err
@@ -48,7 +48,7 @@ func Encode(w io.Writer, d *document.Document) error {
 		return err
 	}
 	// A browser normalises line endings before it checks the hash.
-	js := strings.ReplaceAll(script+whatIfScript, "\r", "")
+	js := strings.ReplaceAll(script+ratesScript+whatIfScript, "\r", "")
 	hash := sha256.Sum256([]byte(js))
 	b := bufio.NewWriter(w)
 	err = page.Execute(b, map[string]any{
@@ -71,6 +71,7 @@ type section struct {
 	Open                   bool // whether the details are expanded
 	Failures               []document.Check
 	MainTables, MoreTables []table
+	FirstTable             []table // follows a decision, with the legend; one table, or none
 	Assumed                []table // one table, or none
 	Figures                []figure
 	Children               []*section
@@ -87,6 +88,9 @@ func newSection(d *document.Page, id string, level int, verbose bool) (*section,
 		if err := s.addTable(t); err != nil {
 			return nil, err
 		}
+	}
+	if d.Decision != nil && s.MainTables != nil {
+		s.FirstTable, s.MainTables = s.MainTables[:1], s.MainTables[1:]
 	}
 	shown, all := d.AssumptionTable(verbose), d.AssumptionTable(true)
 	s.Assumed = newTables("", shown.Rows, shown.SplitColumns(shown.Rows, true))
@@ -107,24 +111,12 @@ func newSection(d *document.Page, id string, level int, verbose bool) (*section,
 	return s, nil
 }
 
-// An input is a control as the template needs it.
-type input struct {
-	document.Control
-	Shown, Step string
-}
-
-// newInput rounds the value. An arrow key changes its second digit.
-func newInput(c document.Control) input {
-	decimal := func(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
-	step := math.Pow10(int(math.Floor(math.Log10(c.Value))) - 1)
-	return input{c, decimal(units.Round(c.Value, 5)), decimal(step)}
-}
-
 type table struct {
 	Title   string
 	Omitted string // says which rows are missing
 	Columns []document.Column
 	Groups  []rowGroup
+	Stacked bool // on a phone
 }
 
 // A rowGroup is the rows below one heading, which are sorted among themselves.
@@ -140,6 +132,9 @@ type cell struct {
 	Numeric     bool
 	Value       string // the unrounded number by which the cell sorts, if it has one
 }
+
+// Long reports whether the cell has a sentence or a long name, which needs a wide column.
+func (c cell) Long() bool { return !c.Numeric && len(c.Text) > 24 }
 
 // maxStreamedRows keeps the page usable if a stream has millions of rows.
 const maxStreamedRows = 1000
@@ -192,6 +187,7 @@ func newTables(title string, rows []document.Row, parts [][]document.Column) (ta
 			last := &t.Groups[len(t.Groups)-1]
 			last.Rows = append(last.Rows, cells)
 		}
+		t.Stacked = !t.fitsPhone()
 		tables = append(tables, t)
 		title = ""
 	}

@@ -33,7 +33,7 @@ func TestEveryStringIsEscaped(t *testing.T) {
 	section := document.Document{
 		Decision: &document.Decision{Status: document.Fine, Problem: s, Action: s, Caution: s},
 		Facts:    []document.Fact{{Label: s, Text: s}},
-		WhatIf:   &document.WhatIf{Rate: document.Control{Label: s, Value: 1, Unit: s}, Throughput: document.Control{Value: 1}},
+		WhatIf:   &document.WhatIf{Rate: document.Control{Label: s}, Reviewed: s},
 		Title:    s, Summary: []string{s, s, s}, Notes: []string{s}, Details: []string{s},
 		Procedure: document.Procedure{Steps: []document.Step{{Text: s, Command: s, Properties: []string{s}}}, Undo: s},
 		Findings:  []document.Finding{{Text: s}}, Command: s, Basis: s,
@@ -59,6 +59,18 @@ func TestCautionFollowsTheResult(t *testing.T) {
 	} {
 		assert.Check(t, is.Regexp(`(?s)class="answer">Go\..*Caution.*Doubt\..*More\.`, encode(t, d)))
 	}
+}
+
+func TestTheKeyFollowsTheFirstTableOfADecision(t *testing.T) {
+	d := &document.Document{
+		Decision: &document.Decision{Action: "answer"}, Facts: []document.Fact{{Text: "reason"}},
+		Legend: []document.Term{{Name: "key"}}, Charts: []*document.Chart{chart("load")}, Basis: "glossary",
+	}
+	d.Table("first").Add(document.Cell{Column: "a", Value: "b"})
+	d.Table("second").Add(document.Cell{Column: "a", Value: "b"})
+	page := encode(t, d)
+	assert.Check(t, is.Regexp(`(?s)>answer<.*>reason<.*>first<.*>key<.*>second<.*<figure.*>glossary<`, page))
+	assert.Check(t, is.Equal(strings.Count(page, ">key<"), 1))
 }
 
 func TestVerbose(t *testing.T) {

@@ -1,12 +1,14 @@
 // The controls rescale loads that the page already has. With fixed routing, a consumer's utilisation is proportional to
-// the rate and inversely proportional to its throughput. Everything else is marked as out of date.
+// the rate and inversely proportional to its throughput. Everything else says which rates it is still for.
 function addWhatIf(form) {
   const [rate, throughput] = all("input", form);
   const limit = Number(form.dataset.limit);
   const writeLimit = Number(form.dataset.writeLimit);
   const cells = all("[data-rescale]");
   const charts = all("figure svg:has(.bars)");
-  const originals = [...cells, ...charts].map(element => ({ element, copy: element.cloneNode(true) }));
+  const table = form.nextElementSibling; // It starts with the name of each option, and its verdict.
+  const costs = all("td:first-child small", table);
+  const originals = [...cells, ...charts, ...costs, ...all("caption", table)].map(element => ({ element, copy: element.cloneNode(true) }));
 
   const needsRun = "needs a new run";
   const labels = { "fine": "within the target", "at-risk": "above the target", "overloaded": "overloaded" };
@@ -36,11 +38,28 @@ function addWhatIf(form) {
     }
     return isAbove ? fixed(shownLimit + 0.01, 2) : percent(x, 0);
   }
-  const unit = rate.dataset.unit.replace(/^\w/, " $&");
-  const inUnit = (x, digits) => x.toLocaleString("en", { maximumSignificantDigits: digits }) + unit;
+  const inBytes = "bytes" in rate.dataset;
+  const inUnit = (x, digits) => formatRate(x, inBytes, digits);
+  const inWords = x => formatRate(x, inBytes, 6, " records/s");
   const colour = name => getComputedStyle(form).getPropertyValue("--" + name);
-  // An input shows a rounded value, so the exact one applies until the reader changes it.
-  const factorOf = input => input.value === input.defaultValue ? 1 : input.valueAsNumber / input.dataset.exact;
+  const labelOf = input => input.labels[0].firstChild.textContent;
+
+  // read returns the rate in a field, or else what is wrong with it. A field starts with a rounded rate, which stands for the exact one.
+  function read(input) {
+    if (input.value === input.defaultValue) return { value: Number(input.dataset.exact) };
+    const given = parseRate(input.value);
+    const size = Number(form.dataset.recordBytes);
+    const refuse = problem => ({ problem: `${labelOf(input)}: ${problem} Use a value such as ${inBytes ? "40MB/s" : "8k or 8,000/s"}.` });
+    if (!given) return refuse("that is not a rate.");
+    if (given.perSecond === 0) return refuse("the rate must be above 0.");
+    if (given.isMean && input === rate) return refuse("a rate per day or longer is a mean, and not a peak.");
+    if (given.bytes === inBytes) return { value: given.perSecond };
+    if (size > 0) return { value: inBytes ? given.perSecond * size : given.perSecond / size };
+    return refuse(`this plan is in ${inBytes ? "bytes" : "records"}, and does not know the size of a record.`);
+  }
+  const factorOf = input => read(input).value / input.dataset.exact;
+  // This names the rates that a figure of the table is for, if it does not follow.
+  const reviewed = () => `at ${rate.defaultValue}` + (factorOf(throughput) === 1 ? "" : `, throughput ${throughput.defaultValue}`);
 
   function verdictOf({ consumer, write, caveat, unconfirmed }) {
     let tone = toneOf(consumer);
@@ -49,7 +68,7 @@ function addWhatIf(form) {
       tone = toneOf(write, writeLimit);
       text = "above the write limit";
     }
-    if (tone === "fine" && unconfirmed) return { text: needsRun };
+    if (tone === "fine" && unconfirmed) return { text: `keeps up; the rest ${needsRun}` };
     if (tone === "fine" && caveat) return { text: `keeps up; ${caveat}`, tone: "" };
     return { text, tone };
   }
@@ -57,7 +76,7 @@ function addWhatIf(form) {
   function figureOf(load) {
     switch (load.shows) {
       case "utilisation":
-        return { text: percent(load.consumer), value: load.consumer, tone: toneOf(load.consumer) };
+        return { text: (load.course ? "about " : "") + percent(load.consumer), value: load.consumer, tone: toneOf(load.consumer) };
       case "verdict":
         return verdictOf(load);
       case "rate": {
@@ -65,16 +84,29 @@ function addWhatIf(form) {
         return { text: inUnit(value, 3), value, tone: "" };
       }
     }
-    return { text: needsRun };
+    return {};
   }
 
-  function rescaleCell(cell, factor) {
-    const load = { consumer: 0, write: 0, ...JSON.parse(cell.dataset.rescale) };
-    load.consumer *= factor;
-    load.write *= factorOf(rate);
-    const { text, value = NaN, tone = "stale" } = figureOf(load);
-    const keepsValue = tone === "stale" && cell.matches(".number") && /\d/.test(cell.textContent);
-    cell.textContent = keepsValue ? `was ${cell.firstChild.textContent}` : text;
+  // loadsAt returns the two utilisations at a multiple of the rate, or nothing if that is beyond their course.
+  function loadsAt({ consumer = 0, write = 0, course }, multiple) {
+    if (!course) return [consumer * multiple, write * multiple];
+    const next = course.findIndex(([x], i) => i > 0 && x >= multiple);
+    if (next < 0 || multiple < course[0][0]) return undefined;
+    const [from, to] = course.slice(next - 1);
+    return [1, 2].map(i => from[i] + (to[i] - from[i]) * (multiple - from[0]) / (to[0] - from[0]));
+  }
+
+  function rescaleCell(cell) {
+    const load = JSON.parse(cell.dataset.rescale);
+    const loads = loadsAt(load, factorOf(rate));
+    const { text = needsRun, value = NaN, tone = "stale" } =
+      loads ? figureOf({ ...load, consumer: loads[0] / factorOf(throughput), write: loads[1] }) : {};
+    if (cell.textContent === "-") return;
+    if (tone === "stale" && cell.cellIndex !== 1) {
+      cell.replaceChildren(cell.firstChild, Object.assign(document.createElement("small"), { textContent: " " + reviewed() }));
+    } else {
+      cell.textContent = text;
+    }
     Object.assign(cell.dataset, { value, tone });
   }
 
@@ -119,13 +151,13 @@ function addWhatIf(form) {
     addShape(panel.group, "path", { d: breaks }, { fill: "#fff" });
   }
 
-  // The highest value takes the place of the figures, which need a new run.
-  function writePeak({ group, bars, follows, free: [x, y] }) {
+  // The highest value takes the place of the figures, which need a new run. A panel that does not follow names its own rate.
+  function writePeak({ group, bars, follows, rate: own, free: [x, y] }) {
     const highest = follows === "write" ? writeLimit : limit;
     const peak = Math.max(...bars.map(bar => bar[2]));
     const tone = toneOf(peak, highest);
-    const [text, ink] = follows ? [`${percent(peak, highest)}, ${labels[tone]}`, tone + "-ink"] : [needsRun, "muted"];
-    const style = { fill: colour(ink), fontSize: "14px", fontWeight: "bold", textAnchor: "middle", dominantBaseline: "central" };
+    const [text, ink] = follows ? [`${percent(peak, highest)}, ${labels[tone]}`, tone + "-ink"] : [`${percent(peak, highest)} at ${own ?? rate.defaultValue}`, "muted"];
+    const style = { fill: colour(ink), fontSize: follows ? "14px" : "13px", fontWeight: follows ? "bold" : "normal", textAnchor: "middle", dominantBaseline: "central" };
     addShape(group.parentNode, "text", { x, y: -y, class: "peak" }, style, text);
   }
 
@@ -138,10 +170,10 @@ function addWhatIf(form) {
     label?.setAttribute("y", 5 - y + (value === 1 ? -nudge : nudge));
   }
 
-  function rescaleChart(svg, factor, title) {
+  function rescaleChart(svg, factor, title, scope) {
     const panels = all(".bars", svg).map(group => {
       const panel = JSON.parse(group.dataset.panel);
-      const growth = { consumer: factor, write: factorOf(rate) }[panel.follows] ?? 0;
+      const growth = { consumer: factor, write: factorOf(rate) }[panel.follows] ?? 1;
       return { ...panel, group, bars: panel.bars.map(([left, right, value, part]) => [left, right, value * growth, part * growth]) };
     });
     const end = scaleEnd(panels.flatMap(panel => panel.bars.map(bar => bar[2])));
@@ -152,16 +184,38 @@ function addWhatIf(form) {
     rules.forEach(rule => moveRule(rule, end, gap));
     all(".reviewed, .value", svg).forEach(outdated => outdated.remove());
     relabel(svg.querySelector(".title"), title);
-    relabel(svg.querySelector(".subtitle"), "Rescaled. The other figures need a new run.");
-    svg.ariaLabel = title;
+    all(".scope", svg).forEach(group => relabel(group, scope));
+    const kept = panels.some(panel => !panel.follows);
+    relabel(svg.querySelector(".subtitle"), kept ? `A grey figure is for its own rate, throughput ${throughput.defaultValue}.` : "Rescaled.");
+    svg.ariaLabel = `${title}. ${scope}`;
   }
 
-  // The table after the controls starts with the name of each option, and its verdict.
-  function optionsWith(tone) {
-    return all("tbody tr", form.nextElementSibling)
-      .filter(row => row.cells[1].dataset.tone === tone)
-      .map(row => row.cells[0].firstChild.textContent)
-      .join("; ");
+  const rows = () => all("tbody tr", table);
+  const nameOf = row => row.cells[0].firstChild.textContent;
+  const optionsWith = tone => rows().filter(row => row.cells[1].dataset.tone === tone).map(nameOf).join("; ");
+  const recommended = rows().find(row => row.cells[1].dataset.tone === "recommended");
+
+  function conclusion(peak) {
+    const [fitting, unknown] = [optionsWith("fine"), optionsWith("stale")];
+    const load = recommended?.cells[2];
+    return [
+      load && load.dataset.tone !== "stale" && `At ${peak}, the plan's busiest consumer gets ${load.textContent}.`,
+      fitting ? `Options that work as sized: ${fitting}.` : `No ${unknown && "other "}allowed plan is within the target at ${peak}, as sized below.`,
+      unknown && `Unknown without a new run: ${unknown}.`,
+    ].filter(Boolean).join(" ");
+  }
+
+  // These blocks have figures, and do not follow. One mark is enough for paragraphs that follow each other.
+  const fixed = all(":is(.overview, section, .figures, details) > *").filter(block =>
+    block !== table && /\d/.test(block.textContent) && !charts.some(svg => block.contains(svg)) &&
+    !block.matches("h1, h2, h3, section, details, .figures, .what-if, .legend, .basis, .command, p + p"));
+
+  function markFixed(changed) {
+    const speed = factorOf(throughput) === 1 ? "" : `, and a throughput of ${inWords(throughput.dataset.exact)}`;
+    for (const block of fixed) {
+      if (changed) block.dataset.stale = `Still for ${form.dataset.reviewed || inWords(rate.dataset.exact)}${speed}`;
+      else delete block.dataset.stale;
+    }
   }
 
   function restore() {
@@ -173,23 +227,27 @@ function addWhatIf(form) {
     }
   }
 
-  function update() {
+  function rescale() {
+    const [peak, speed] = [rate, throughput].map(input => inWords(read(input).value));
+    cells.forEach(rescaleCell);
+    costs.forEach(cost => cost.append(` (${reviewed()})`));
+    table.querySelector("caption")?.replaceChildren(`What if: a peak of ${peak}, and a throughput of ${speed}. The groups stay as they are.`);
     const factor = factorOf(rate) / factorOf(throughput);
-    const valid = factorOf(rate) > 0 && factor > 0 && isFinite(factor);
-    const changed = valid && (factorOf(rate) !== 1 || factorOf(throughput) !== 1);
-    const output = form.querySelector("output");
-    restore();
-    document.body.classList.toggle("rescaled", changed);
-    output.textContent = valid ? "" : "Enter two numbers above 0. The page shows the reviewed rates.";
-    if (!changed) return;
+    charts.forEach(svg => rescaleChart(svg, factor, `What if: ${peak}`, `Throughput ${speed}. Groups as in the table.`));
+    return conclusion(peak);
+  }
 
-    const title = `What if: ${inUnit(rate.valueAsNumber, 6)}, throughput ${inUnit(throughput.valueAsNumber, 6)}`;
-    cells.forEach(cell => rescaleCell(cell, factor));
-    charts.forEach(svg => rescaleChart(svg, factor, title));
-    const [fitting, unknown] = [optionsWith("fine"), optionsWith("stale")];
-    const none = `No ${unknown && "other "}allowed plan is within the target at ${inUnit(rate.valueAsNumber, 6)}, as sized below.`;
-    output.textContent = unknown && `Unknown without a new run: ${unknown}. `;
-    output.textContent += fitting ? `Options that work as sized: ${fitting}.` : none;
+  function update() {
+    const top = form.getBoundingClientRect().top;
+    const problems = [rate, throughput].map(input => read(input).problem);
+    [rate, throughput].forEach((input, i) => input.ariaInvalid = problems[i] ? "true" : null);
+    const problem = problems.find(Boolean);
+    const changed = !problem && (factorOf(rate) !== 1 || factorOf(throughput) !== 1);
+    restore();
+    markFixed(changed);
+    document.body.classList.toggle("rescaled", changed);
+    form.querySelector("output").textContent = changed ? rescale() : problem ? `${problem} The page shows the reviewed rates.` : "";
+    scrollBy(0, form.getBoundingClientRect().top - top); // The marks above the controls take room.
   }
 
   form.addEventListener("input", update);

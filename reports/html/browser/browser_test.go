@@ -52,7 +52,7 @@ var testPages = []testPage{
 	{name: "review", charts: true, status: "Overloaded", command: wikipedia + " --tenant tenant --allow-reorder"},
 	{name: "no-plan", charts: true, status: "Overloaded", exit: exitCheckFailed, command: wikipedia},
 	{name: "growth", charts: true, status: "Overloaded",
-		command: "plan keys=3000,top-key=18% -p 24 --rate 9k/s --processing-time 4ms --growth 60%/y --horizon 2y --allow-reorder"},
+		command: "plan keys=8000,top-key=14% -p 16 --consumers 8 --rate 5k/s --processing-time 2ms --allow-reorder --growth 50%/y --horizon 2y"},
 	{name: "healthy", charts: true, status: "Fine",
 		command: "plan example:airports -p 12 --rate 9000/s --consumer-rate 2500/s"},
 	{name: "described", charts: true, status: "Fine",
@@ -144,8 +144,12 @@ func TestBrowser(t *testing.T) {
 				}
 			}
 			check("screenshots", *screenshots != "", true, func(b tab) { b.saveScreenshots(path) })
-			check("layout", true, true, tab.checkLayout)
-			check("decision", page.status != "", true, func(b tab) { b.checkDecision(page.status) })
+			check("layout", true, true, func(b tab) { b.checkLayout(page) })
+			check("review", page.status != "", true, func(b tab) {
+				b.checkDecision(page.status)
+				b.checkEqualFigures()
+				b.checkOtherRate()
+			})
 			check("print", true, true, tab.checkPrint)
 			check("keyboard", true, true, tab.checkKeyboard)
 			check("accessibility", true, true, func(b tab) { b.checkAccessibility(axe) })
@@ -166,6 +170,8 @@ func TestBrowser(t *testing.T) {
 
 	t.Run("what-if", func(t *testing.T) { testWhatIf(t, chromium) })
 	t.Run("what-if-writes", func(t *testing.T) { testWhatIfWrites(t, chromium) })
+	t.Run("what-if-overflow", func(t *testing.T) { testWhatIfOverflow(t, chromium) })
+	t.Run("what-if-spellings", func(t *testing.T) { testWhatIfSpellings(t, chromium) })
 	t.Run("what-if-flood", func(t *testing.T) { testWhatIfFlood(t, chromium) })
 	t.Run("what-if-percentages", func(t *testing.T) { testWhatIfPercentages(t, chromium) })
 
@@ -303,15 +309,40 @@ func (b tab) checkNoOverflow(width int) {
 	assert.Check(b, is.Equal(value[int](b, `document.documentElement.scrollWidth`), width))
 }
 
-func (b tab) checkLayout() {
+// phone is the width of a common phone, in CSS pixels.
+const phone = 390
+
+func (b tab) checkLayout(page testPage) {
 	b.openDetails()
-	for _, width := range []int{400, 700, 1280} {
+	for _, width := range []int{phone, 700, 1280} {
 		b.do(chromedp.EmulateViewport(int64(width), 900))
 		b.checkNoOverflow(width)
 		assert.Check(b, is.Equal(b.count("figure svg"), b.count("figure")))
 		scale := value[float64](b, `Math.min(1, ...visible("figure svg").map(s => s.getScreenCTM().a))`)
 		assert.Check(b, scale > 0.75, "at %d px, a chart is scaled to %.2f", width, scale)
+		if width != 700 && !page.hostile { // A name of 500 characters must be shortened.
+			assert.Check(b, is.DeepEqual(b.cutOff(), []string{}), "at %d px", width)
+		}
+		if width == phone || width == 1280 && page.status != "" { // A table of benchmarks can have more columns than any screen.
+			assert.Check(b, is.DeepEqual(b.scrolling(), []string{}), "at %d px", width)
+		}
 	}
+}
+
+// cutOff returns the texts of charts that are shortened, leave their chart or are too small.
+func (b tab) cutOff() []string {
+	return value[[]string](b, `const isCut = text => {
+			const [box, chart] = [text, text.ownerSVGElement].map(e => e.getBoundingClientRect());
+			const size = parseFloat(getComputedStyle(text).fontSize) * Math.abs(text.getScreenCTM().a);
+			return text.textContent.includes("…") || size < 10.5 ||
+				box.left < chart.left || box.right > chart.right || box.top < chart.top || box.bottom > chart.bottom;
+		};
+		visible("figure text").filter(isCut).map(text => text.textContent)`)
+}
+
+// scrolling returns the start of each table or command that is wider than its place.
+func (b tab) scrolling() []string {
+	return value[[]string](b, `visible(".table, pre").filter(e => e.scrollWidth > e.clientWidth).map(e => e.textContent.slice(0, 100))`)
 }
 
 func (b tab) checkPrint() {
@@ -343,7 +374,7 @@ func (b tab) checkKeyboard() {
 
 func (b tab) checkAccessibility(axe string) {
 	b.do(chromedp.Evaluate[chromedp.Void](axe))
-	for _, width := range []int64{1280, 400} {
+	for _, width := range []int64{1280, phone} {
 		b.do(chromedp.EmulateViewport(width, 900))
 		findings := value[[]string](b, `axe.run({resultTypes: ["violations"]}).then(r => r.violations
 			.filter(v => ["serious", "critical"].includes(v.impact))
@@ -397,12 +428,12 @@ func (b tab) checkValues() {
 		assert.Check(b, is.Equal(b.tooltip(), m.Title), "keyboard, chart %d", i)
 		b.do(chromedp.KeyEvent(kb.Escape))
 	}
-	b.showWholePage(400, chromedp.EmulateTouch, chromedp.EmulateMobile)
+	b.showWholePage(phone, chromedp.EmulateTouch, chromedp.EmulateMobile)
 	m := find(0)
 	b.do(chromedp.TapXY(m.X, m.Y))
 	assert.Check(b, is.Equal(b.tooltip(), m.Title), "touch")
 	assert.Check(b, value[bool](b, `const box = all(".tooltip")[0].getBoundingClientRect();
-		box.x >= 0 && box.right <= 400`))
+		box.x >= 0 && box.right <= %d`, phone))
 }
 
 func (b tab) checkDownload() {
@@ -449,7 +480,7 @@ func (b tab) checkHostile() {
 func (b tab) saveScreenshots(path string) {
 	base := strings.TrimSuffix(path, ".html")
 	writeFile(b.T, base+".pdf", string(result(b, chromedp.PrintToPDF(chromedp.PDFPaper(chromedp.PaperA4)))))
-	for _, width := range []int64{1280, 400} {
+	for _, width := range []int64{1280, phone} {
 		b.do(chromedp.EmulateViewport(width, 900))
 		writeFile(b.T, fmt.Sprintf("%s-%d.png", base, width), string(result(b, chromedp.FullScreenshot(100))))
 	}
