@@ -299,10 +299,12 @@ func TestReviewWithGrowthLabelsBothTimes(t *testing.T) {
 		panels = append(panels, panel.Name+" = "+panel.Figures[0].Text)
 	}
 	assert.DeepEqual(t, panels, []string{
-		"Today: 9,000 records/s = 744%, overloaded",
-		"Unchanged, in 2 years: 23,040 records/s = 1,906%, overloaded",
-		"The plan, in 2 years: 23,040 records/s = 72%, within the target",
+		"Today: unchanged = 744%, overloaded",
+		"Today: the plan = " + units.FormatPercent(page.Plans[0].Schedule[0].Utilisation) + ", within the target",
+		"In 2 years: unchanged = 1,906%, overloaded",
+		"In 2 years: the plan = 72%, within the target",
 	})
+	assert.Check(t, is.Contains(d.Charts[0].Scope, "Today, at a peak of 9,000 records/s, and in 2 years, at 23,040 records/s."))
 	for _, c := range d.AllCharts() {
 		assert.Check(t, figures.Check(c), c.Name)
 		for _, row := range stdcmp.Or(c.Table, new(document.BarTable)).Rows {
@@ -359,12 +361,31 @@ func TestReviewKeepsToOneCount(t *testing.T) {
 	}
 }
 
-func TestWhatIfNeedsAPlanThatScales(t *testing.T) {
+func TestEveryReviewHasTheControls(t *testing.T) {
 	t.Parallel()
-	for flags, want := range map[string]bool{"": true, "--choice overflow": false, "--latency-p99 5s": false} {
+	for _, flags := range []string{"", "--choice overflow", "--latency-p99 5s"} {
 		a := reviewOf(t, "keys=100 -p 2 --rate 10/s --consumer-rate 20/s %s", flags)
-		assert.Check(t, is.Equal(plancmd.Review(&plancmd.ReviewPage{File: a}).Sections[0].WhatIf != nil, want), flags)
+		assert.Check(t, is.Equal(plancmd.Review(&plancmd.ReviewPage{File: a}).Sections[0].WhatIf.Rate.Value.PerSecond, 10.0), flags)
 	}
+}
+
+// The plan has fewer consumers than partitions, and threads, so it differs from the lines that have a consumer for each partition.
+func TestChartsOfOverflowWithThreadsAgree(t *testing.T) {
+	t.Parallel()
+	f := reviewOf(t, "keys=8000,top-key=14%% -p 16 --consumers 8 --rate 5k/s --processing-time 2ms --allow-reorder --growth 50%%/y --horizon 2y")
+	best, charts := f.Plans[0], plancmd.View(f).Charts
+	assert.Assert(t, best.Choice == plan.Overflow && best.Threads > 1 && best.Consumers < best.Partitions)
+	named := func(name string) *document.Chart { return charts[slices.Index(ui.FigureNames(charts), name)] }
+	counts, growth := named("partitions"), named("growth")
+	atHorizon := func(line document.Line) float64 { return line.Points[len(line.Points)-1].Y }
+	assert.Check(t, is.Equal(counts.Lines[0].Name, fmt.Sprintf("overflow, %d threads", best.Threads)))
+	for i, line := range growth.Lines[:2] {
+		assertClose(t, line.Name, atHorizon(line), counts.Lines[0].Points[i].Y)
+	}
+	planned := growth.Lines[len(growth.Lines)-1]
+	assertClose(t, "the plan today", planned.Points[0].Y, best.AtStart().Utilisation)
+	assertClose(t, "the plan at the horizon", atHorizon(planned), best.Utilisation)
+	assertClose(t, "the plan's mark", counts.Marks[0].Y, best.Utilisation)
 }
 
 func TestReviewJustAboveTheLimit(t *testing.T) {
@@ -412,7 +433,7 @@ func checkChartsAgree(t *testing.T, d *document.Document, a *plan.Advice) {
 	if a.Today != nil {
 		unchanged := panels[0]
 		if a.Demand.GrowthPerYear > 0 {
-			unchanged = panels[1]
+			unchanged = panels[slices.IndexFunc(panels, func(p *document.LoadPanel) bool { return !strings.HasPrefix(p.Name, "Today") })]
 		}
 		assert.Check(t, is.Len(unchanged.Bars, a.Today.Consumers))
 		assertClose(t, "the highest bar without a change", highest(unchanged), a.Today.Utilisation)

@@ -222,7 +222,7 @@ func (o *outline) addDocument(place string, d *document.Document) {
 	}
 	o.add(place, d.Summary...)
 	for _, f := range d.Facts {
-		if place == "screen" || f.Label == "Tenants" || f.Label == "Details" { // TestReviewHasTheFactsOfTheScreen covers the others.
+		if place == "screen" || f.Label == "Tenants" || f.Label == "Details" || strings.HasPrefix(f.Label, "Why") { // TestReviewHasTheFactsOfTheScreen covers the others.
 			o.add(f.Label, f.Text)
 		}
 	}
@@ -292,7 +292,7 @@ func (o *outline) addTable(place string, table *document.Table) {
 func (o *outline) addChart(c *document.Chart) {
 	place := c.Name + " chart"
 	o.add(place, c.Notes...)
-	o.add(place, c.Title, c.Subtitle, fmt.Sprintf("%s by %s, limit %.3g", c.Y.Label, c.X.Label, c.Limit))
+	o.add(place, c.Title, c.Scope, c.Subtitle, fmt.Sprintf("%s by %s, limit %.3g", c.Y.Label, c.X.Label, c.Limit))
 	for _, l := range c.Lines {
 		o.add(place, words.Paragraph("line", l.Name, string(l.Tone), "to", cmdtest.Dump(l.Points[len(l.Points)-1])))
 	}

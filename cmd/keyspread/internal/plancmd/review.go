@@ -94,6 +94,7 @@ func (v review) opening() *document.Document {
 		return d
 	}
 	d.Decision, d.Facts = decision{v.planView}.decide()
+	// The first table shares the first screen with the decision, and d.Legend is its key.
 	schedule{v.planView}.add(d)
 	d.Charts = charts{v.planView}.named(reports.Load)
 	d.Basis = words.Paragraph("The figures are simulated.", d.Basis, "Producers write records to partitions, and consumers are the workers that "+
@@ -115,14 +116,17 @@ func (v review) factSection() *document.Document {
 	if s.Facts == nil {
 		return nil
 	}
+	if p := v.best; p.Feasible && p.ConsumersToday > 0 {
+		s.Basis = fmt.Sprintf("The plan's figures for today are for %s, and those %s are for %s.", groupOf(p.AtStart()), v.horizon(), groupOf(p))
+	}
 	return s
 }
 
-// statesElsewhere reports whether the status, the table of options or the evidence has a fact. With growth, only the fact
+// statesElsewhere reports whether the decision, the table of options or the evidence has a fact. With growth, only the fact
 // says when today's group reaches the target.
 func (v review) statesElsewhere(f document.Fact) bool {
 	switch f.Label {
-	case "Measured", "Peak":
+	case "Measured", "Peak", decision{v.planView}.whyLabel():
 		return true
 	case "Today":
 		return !v.hasHorizon()
@@ -138,7 +142,10 @@ func (v review) evidenceSection() *document.Document {
 	s.Findings = words.FindingsWithoutFlags(without(v.Findings, migrationCodes))
 	s.Notes = groups{v.planView}.diagnosis()
 	groups{v.planView}.addEvidence(s)
+	measured := len(s.Tables)
 	balance.AddBrokers(s, v.Brokers)
+	addScope(reports.Scope{When: "as measured", Group: "as it runs now"}, s.Tables[:measured]...)
+	addScope(v.scope("of any size"), s.Tables[measured:]...)
 	if s.Charts == nil && s.Notes == nil {
 		return nil
 	}
@@ -157,6 +164,10 @@ func (v review) stepSection() *document.Document {
 	// A page shows only the findings that it has not shown yet.
 	s.Findings = words.FindingsWithoutFlags(without(v.Findings, []finding.Code{finding.SharedKeys}))
 	details{v.planView}.addRouting(s, len(v.best.HotKeys) <= 5)
+	if v.best.Feasible {
+		addScope(v.scope(groupOf(v.best)), s.Tables...)
+		s.Notes = slices.Insert(s.Notes, 0, words.Paragraph("The steps lead to the start of the plan.", v.startScope().String()))
+	}
 	return s
 }
 
@@ -203,9 +214,6 @@ func (v review) assumptionSection() *document.Document {
 	// As a table of the section, the list comes first, and is complete. A page would otherwise repeat it with the minor ones.
 	all := document.Document{Method: document.Simulated, Assumptions: v.assumptions()}
 	s.Tables = append(s.Tables, all.AssumptionTable(true))
-	costs := details{v.planView}.costTable()
-	costs.Verbose = true
-	s.Tables = append(s.Tables, costs)
 	details{v.planView}.addCalculation(s)
 	return s
 }

@@ -1,6 +1,8 @@
 package plancmd
 
 import (
+	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -64,6 +66,45 @@ func TestPartitionsChartHasTheFiguresOfThePlans(t *testing.T) {
 		}
 	}
 	assert.Check(t, compared >= len(cases), compared)
+}
+
+func TestEveryChartAndTableNamesItsDateAndGroup(t *testing.T) {
+	scope := regexp.MustCompile(`(?i)\b(today|in 2 years|at any date|as measured)\b.*\. Group: .+\.$`)
+	for name := range cases {
+		d := Review(pageOf(t, name))
+		for _, c := range d.AllCharts() {
+			assert.Check(t, is.Regexp(scope, c.Scope), "%s of the case %s", c.Name, name)
+		}
+		for _, s := range d.Sections {
+			for _, table := range s.Tables {
+				if s.Title != "Assumptions" && len(table.Rows) > 0 {
+					assert.Check(t, is.Regexp(scope, table.Title), "%s of the case %s", s.Title, name)
+				}
+			}
+		}
+	}
+}
+
+// The headline, the chart of the loads and the steps start with the first row of the schedule, and name the last one as later.
+func TestReviewWithGrowthStartsWithTheFirstGroup(t *testing.T) {
+	for _, name := range []string{"new-later", "new-growing"} {
+		page := pageOf(t, name)
+		v, d := page.view(), Review(page)
+		first, last := v.best.Schedule[0], v.best.Schedule[len(v.best.Schedule)-1]
+		assert.Assert(t, first.Consumers < last.Consumers, name)
+		today, later := v.utilisation(first.Utilisation), v.utilisation(last.LastUtilisation)
+		assert.Check(t, is.Regexp(fmt.Sprintf(`today's peak .* of %s would get %s .* In 2 years, .* of %s would get %s`,
+			groupAt(first), today, groupAt(last), later), d.Decision.Problem))
+		panels := d.Charts[0].LoadPanels
+		for want, panel := range map[string]*document.LoadPanel{
+			fmt.Sprint("Today: the plan, ", first.Consumers, today):     panels[0],
+			fmt.Sprint("In 2 years: the plan, ", last.Consumers, later): panels[len(panels)-1],
+		} {
+			load, _, _ := strings.Cut(panel.Figures[0].Text, ",")
+			assert.Check(t, is.Equal(fmt.Sprint(panel.Name+", ", len(panel.Bars), load), want), name)
+		}
+		assert.Check(t, is.Contains(d.Sections[len(d.Sections)-1].Notes[0], "Group: "+groupAt(first)+"."))
+	}
 }
 
 func TestGrowthChartAgreesWithTheHeadroom(t *testing.T) {

@@ -46,7 +46,7 @@ func (v charts) named(names ...reports.ChartName) (list []*document.Chart) {
 	if v.Input != "" && v.Topic != words.UnnamedTopic {
 		all.Source = "Topic " + v.Topic
 	}
-	all.LostOrder = v.LostOrder
+	all.LostOrder, all.GroupName = v.LostOrder, v.groupName()
 	all.Compared = v.compared()
 	for _, name := range names {
 		chart, err := all.Chart(name)

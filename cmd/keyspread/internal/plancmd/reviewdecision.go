@@ -12,24 +12,25 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // A decision opens a review, for a reader who knows neither Kafka nor the flags of this command.
 type decision struct{ planView }
 
-// decide also returns the fact that says how to follow the recommendation, if its one sentence leaves that open.
+// decide also returns the facts that give the reason for the recommendation, and that say how to follow it if its one sentence
+// leaves that open.
 func (v decision) decide() (*document.Decision, []document.Fact) {
 	d := new(document.Decision)
 	d.Status, d.Problem = v.status()
-	var how []document.Fact
+	var why, how string
 	var cautions []string
 	if v.best.Feasible {
 		change := rollout(v).to(v.best)
 		a, p := answer(v), change.To
 		d.Action = words.Paragraph(a.repair(), stated(v).verdict(), a.hashing(p), v.recommendation(p))
-		if text := words.Paragraph(append([]string{routingOf(p), spare(p), schedule(v).firstLasts(p)}, a.conditions()...)...); text != "" {
-			how = []document.Fact{{Label: "Details", Text: text}}
-		}
+		why = words.Paragraph(capacity(v).whyCount(), v.whyChoice(), v.effect())
+		how = words.Paragraph(append([]string{routingOf(p), spare(p), schedule(v).firstLasts(p)}, a.conditions()...)...)
 		if v.grows(p) {
 			cautions = append(cautions, growthLoses)
 		}
@@ -47,7 +48,44 @@ func (v decision) decide() (*document.Decision, []document.Fact) {
 		cautions = append(cautions, "This assumes that no key is hot.")
 	}
 	d.Caution = words.Paragraph(append(cautions, v.findings()...)...)
-	return d, how
+	list := []document.Fact{{Label: v.whyLabel(), Text: why}, {Label: "Details", Text: how}}
+	return d, slices.DeleteFunc(list, func(f document.Fact) bool { return f.Text == "" })
+}
+
+// whyLabel heads the reason. If the plan has chosen a count, the screen has the same label.
+func (v decision) whyLabel() string {
+	if capacity(v).whyCount() == "" {
+		return "Why"
+	}
+	return "Why " + units.FormatCount(int64(v.best.Partitions))
+}
+
+// whyChoice says why the usual ways do not do, if one key is the cause.
+func (v decision) whyChoice() string {
+	if v.Oversized == nil || !v.best.Remedy().Reorders() {
+		return ""
+	}
+	if v.Oversized.Limit == plan.PartitionLimit {
+		return "A key stays in order only on one partition, so more partitions cannot help the largest key."
+	}
+	return fmt.Sprintf("A key stays in order only on one %s, so more partitions or consumers cannot help the largest key.", v.worker())
+}
+
+// effect gives the load with the plan. It is empty if the status has that figure, or if the busiest consumer is not the point.
+func (v decision) effect() string {
+	p, start := v.best, v.best.AtStart()
+	if v.Today == nil || p.Choice == plan.Today || p.Containment != nil {
+		return ""
+	}
+	busiest, load := v.busiestOf(start), v.utilisation(p.Utilisation)
+	switch {
+	case v.Evidence.Start == nil:
+		return fmt.Sprintf("With the plan, %s gets %s %s.", v.busiestOf(p), load, v.when())
+	case p.ConsumersToday == 0:
+		return fmt.Sprintf("With the plan, %s gets %s today, and %s %s.", busiest, v.utilisation(start.Utilisation), load, v.horizon())
+	}
+	return fmt.Sprintf("With the plan, %s gets %s today, and %s gets %s %s.",
+		busiest, v.utilisation(start.Utilisation), v.busiestOf(p), load, v.horizon())
 }
 
 // recommendation gives the routing, the topic and the group with which a plan starts.
@@ -131,16 +169,20 @@ func (v decision) status() (document.Tone, string) {
 	return document.Fine, words.Paragraph(load, fmt.Sprintf("That is within %s.", v.target()))
 }
 
+// peakLoad gives the load of a plan with its date and its group. With growth, today comes first.
 func (v decision) peakLoad(p *plan.Proposal) string {
-	rate, load := v.rate(v.Need.Rate), v.utilisation(p.Utilisation)
-	switch {
+	rate, load, busiest := v.rate(v.Need.Rate), v.utilisation(p.Utilisation), v.busiestOf(p)
+	switch start := v.Evidence.Start; {
+	case v.Today == nil && start != nil:
+		return fmt.Sprintf("In this new topic, at today's peak of %s, %s would get %s of the work that it can do. %s, at %s, %s would get %s.",
+			v.rate(v.Demand.PeakRate), v.busiestOf(start), v.utilisation(start.Utilisation), wording.Capitalise(v.horizon()), rate, busiest, load)
 	case v.Today == nil:
-		return fmt.Sprintf("In this new topic, with %s %s, the busiest consumer would get %s of the work that it can do.", rate, v.when(), load)
+		return fmt.Sprintf("In this new topic, with %s %s, %s would get %s of the work that it can do.", rate, v.when(), busiest, load)
 	case v.hasHorizon():
-		return fmt.Sprintf("Today, at %s, the busiest consumer gets %s of the work that it can do. Without a change, it will get %s %s, at %s.",
-			v.rate(v.Demand.PeakRate), v.utilisation(v.Evidence.BeforeGrowth.Utilisation), load, v.horizon(), rate)
+		return fmt.Sprintf("Today, at %s, %s gets %s of the work that it can do. Without a change, it will get %s %s, at %s.",
+			v.rate(v.Demand.PeakRate), busiest, v.utilisation(v.Evidence.BeforeGrowth.Utilisation), load, v.horizon(), rate)
 	}
-	return fmt.Sprintf("At the peak of %s, today's busiest consumer gets %s of the work that it can do.", rate, load)
+	return fmt.Sprintf("Today, at the peak of %s, %s gets %s of the work that it can do.", rate, busiest, load)
 }
 
 // later follows a figure for the horizon, as in " in 2 years". It is empty without growth.

@@ -1,7 +1,6 @@
 package plancmd
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -34,10 +33,10 @@ func (v optionTable) section() *document.Document {
 	s := &document.Document{
 		Title: "Options", WhatIf: v.whatIf(),
 		Findings: words.FindingsWithoutFlags(without(v.Findings, append([]finding.Code{finding.SharedKeys}, migrationCodes...))),
-		Legend:   details(v).legend(),
+		Legend:   v.legend(),
 	}
 	s.Findings = append(s.Findings, warnings(v).ofOptions()...)
-	table := s.Table("")
+	table := s.Table(v.scope(groupByRow).String())
 	table.Whole = true
 	for _, p := range plans {
 		name := cell.Text(optionColumn, o.name(p))
@@ -54,11 +53,24 @@ func (v optionTable) section() *document.Document {
 	return s
 }
 
+// legend also says how the recommendation was chosen.
+func (v optionTable) legend() []document.Term {
+	return slices.Concat([]document.Term{{
+		Name: "Verdict",
+		Meaning: "what speaks against an option. Of those that work, the recommended one costs least in consumers, partitions, " +
+			"effort, chance of overload and lost order together.",
+	}}, slices.Insert(details(v).legend(), 1,
+		document.Term{Name: lastsColumn, Meaning: fmt.Sprintf("the peak rate at which this group reaches %s", v.target())}))
+}
+
+const lastsColumn = "Within target up to"
+
 func isOverloaded(p *plan.Proposal) bool { return p.Utilisation > 1 }
 
 // delayTable says who waits under each plan that has an overload. The other plans delay nobody.
 func (v optionTable) delayTable(plans []*plan.Proposal) *document.Table {
-	t := &document.Table{Title: "Who is delayed " + v.when() + ", apart from any key that is too large by itself"}
+	t := &document.Table{Title: "Who is delayed, apart from any key that is too large by itself"}
+	addScope(v.scope("as in the table of options"), t)
 	t.Folded = v.Oversized != nil // The charts then have these figures.
 	for _, p := range plans {
 		if !isOverloaded(p) {
@@ -73,26 +85,25 @@ func (v optionTable) delayTable(plans []*plan.Proposal) *document.Table {
 	return t
 }
 
-// whatIf returns nil if the page could not judge its own proposal at other rates.
+// whatIf returns the controls. They start at the rate of the table, which with growth is that of the horizon.
 func (v optionTable) whatIf() *document.WhatIf {
-	verdict := v.verdictCell(cmp.Or(v.Proposed(), v.Evidence.Hashing)).Rescale
-	if verdict.Shows == document.NeedsRun || verdict.Unconfirmed {
-		return nil
+	w := &document.WhatIf{
+		Rate:       document.Control{Label: "Peak rate" + v.later(), Value: v.rateOf(v.Need.Rate)},
+		Throughput: document.Control{Label: "Throughput of one " + v.worker(), Value: v.rateOf(v.Demand.ConsumerRate)},
+		Limit:      v.limit(), WriteLimit: v.Demand.Utilisation, Reviewed: v.rate(v.Need.Rate),
 	}
-	unit, size := "/s", 1.0
-	if v.Demand.By == placement.Bytes {
-		unit, size = "MB/s", 1e6
+	if v.AssumedRecordBytes == 0 {
+		w.RecordBytes = v.Demand.RecordBytes
 	}
-	return &document.WhatIf{
-		Rate:       document.Control{Label: "Peak rate", Value: v.Need.Rate / size, Unit: unit},
-		Throughput: document.Control{Label: "Throughput of one " + v.worker(), Value: v.Demand.ConsumerRate / size, Unit: unit},
-		Limit:      v.limit(), WriteLimit: v.Demand.Utilisation,
+	if v.hasHorizon() {
+		w.Reviewed = fmt.Sprintf("%s today and %s %s", v.rate(v.Demand.PeakRate), v.rate(v.Need.Rate), v.horizon())
 	}
+	return w
 }
 
 func (v optionTable) verdictCell(p *plan.Proposal) document.Cell {
 	c := cell.Text("Verdict", details(v).verdict(p))
-	c.Rescale = rescale(p, document.Verdict)
+	c.Rescale = v.rescale(p, document.Verdict)
 	c.Rescale.Unconfirmed = v.Demand.LatencyP99Seconds > 0 || p.Obstacle == plan.Contradicted ||
 		p.Backtest != nil && p.Backtest.Outcome == plan.Failed
 	if v.WritesDecide(p) {
@@ -109,19 +120,26 @@ func (v optionTable) verdictCell(p *plan.Proposal) document.Cell {
 	return c
 }
 
-// rescale says how a figure of a plan follows the rates. The overflow router reacts to them, so its loads are not
-// proportional. A plan that contains an overload is not judged by its busiest consumer, and quotas hold for one rate.
-func rescale(p *plan.Proposal, figure document.Figure) *document.Rescale {
-	if p.Consumers == 0 || p.Remedy() == plan.Overflow || p.Containment != nil || p.Choice == plan.Quota || figure == document.NeedsRun {
+// rescale says how a figure of a plan follows the rates. The overflow router reacts to them, so its loads are known only where
+// the evidence has them. A plan that contains an overload is not judged by its busiest consumer, and quotas hold for one rate.
+func (v optionTable) rescale(p *plan.Proposal, figure document.Figure) *document.Rescale {
+	r := &document.Rescale{Shows: figure, Consumer: p.Utilisation, Write: p.Written()}
+	overflows := p.Remedy() == plan.Overflow
+	if overflows && p == v.Proposed() && figure != document.HighestRate {
+		for _, at := range v.Evidence.OtherRates {
+			r.Course = append(r.Course, [3]float64{at.Rate / v.Need.Rate, at.Utilisation, at.WriteUtilisation})
+		}
+	}
+	if p.Consumers == 0 || overflows && r.Course == nil || p.Containment != nil || p.Choice == plan.Quota || figure == document.NeedsRun {
 		return &document.Rescale{Shows: document.NeedsRun}
 	}
-	return &document.Rescale{Shows: figure, Consumer: p.Utilisation, Write: p.Written()}
+	return r
 }
 
 // figures returns the numbers of a plan that has a size.
 func (v optionTable) figures(p *plan.Proposal) document.Row {
 	follows := func(figure document.Figure, c document.Cell) document.Cell {
-		c.Rescale = rescale(p, figure)
+		c.Rescale = v.rescale(p, figure)
 		return c
 	}
 	busiest := cell.Utilisation(loadColumn+v.later(), p.Utilisation, v.limit())
@@ -138,9 +156,9 @@ func (v optionTable) figures(p *plan.Proposal) document.Row {
 		backtest.Tone = document.ToneOf(p.Backtest.Utilisation, v.limit())
 		backtest.Gloss = string(p.Backtest.Outcome)
 	}
-	lasts := cell.Rate("Within target up to", units.Round(p.Headroom.Rate, 3))
+	lasts := cell.Rate(lastsColumn, units.Round(p.Headroom.Rate, 3))
 	if v.Demand.By == placement.Bytes {
-		lasts.Column, lasts.Unit = "Within target up to, per second", units.KindBytes
+		lasts.Column, lasts.Unit = lastsColumn+", per second", units.KindBytes
 	}
 	if p.Containment != nil {
 		lasts.Gloss = "of the other keys"

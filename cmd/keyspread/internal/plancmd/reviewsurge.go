@@ -125,7 +125,7 @@ func (v surge) add(d *document.Document) {
 	c.AddTable()
 	d.Summary = words.NonEmpty([]string{v.premise(), words.Paragraph(c.Summary...), v.quotaRates()})
 	d.Charts = charts(v).named(reports.Tenants)
-	c.Tables[0].Title = ""  // The figure right above names the group.
+	c.Tables[0].Title = reports.SurgeScope(v.scope(""), v.result()).String()
 	d.Tables = c.Tables[:1] // Nobody switches during the surge, so the cost of that is left out.
 	d.Explain("A quota holds a tenant's excess back at the producers. Dedicated consumers read a topic of that " +
 		"tenant's own. Per-tenant partitions are taken from this topic, and can be too few even before the surge.")

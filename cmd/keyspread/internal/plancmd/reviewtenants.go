@@ -88,7 +88,7 @@ func (v tenants) section() *document.Document {
 		units.Plural(r.Tenants, "tenant"), aside(r.Largest), units.FormatPercent(r.Largest.Share))
 	s.Notes = append(s.Notes, words.Paragraph(largest, choice, reason))
 	if r.ByUser != nil {
-		keys := s.VerboseTable("") // The note has the verdict.
+		keys := s.VerboseTable(v.scope(groupByRow).String()) // The note has the verdict.
 		finer := "user"
 		if v.Generated == nil {
 			finer = "present key"

@@ -62,7 +62,11 @@ func TestReviewHasTheFactsOfTheScreen(t *testing.T) {
 			}
 		}
 		assert.Assert(t, want != nil, name)
-		assert.DeepEqual(t, Review(page).Sections[1].Facts[:len(want)], want)
+		d := Review(page)
+		assert.DeepEqual(t, d.Sections[1].Facts[:len(want)], want)
+		if why := (capacity{page.view()}).whyCount(); why != "" && page.Plans[0].Feasible {
+			assert.Check(t, strings.HasPrefix(d.Facts[0].Label, "Why ") && strings.HasPrefix(d.Facts[0].Text, why), name)
+		}
 	}
 }
 
@@ -212,7 +216,7 @@ func TestVerdictCells(t *testing.T) {
 		c.plan.Consumers = 1
 		c.plan.Utilisation = 0.5
 		got := optionTable{v}.verdictCell(&c.plan)
-		assert.Check(t, is.Equal(*got.Rescale, c.want), i)
+		assert.Check(t, is.DeepEqual(*got.Rescale, c.want), i)
 		assert.Check(t, is.Equal(got.Gloss, c.gloss), i)
 	}
 	var shows []document.Figure

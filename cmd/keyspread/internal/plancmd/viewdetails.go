@@ -223,8 +223,8 @@ func (v details) addRouting(d *document.Document, listKeys bool) {
 		o := v.Overflow
 		rule := salting.Overflow{KeyRate: o.KeyRate, PartitionRate: o.PartitionRate}
 		movable := units.Round(rule.MovableRate(v.Need.Rate, v.best.Partitions), 3)
-		d.Note("At the peak, the partitioner diverts keys that send over %s while their partition gets over %s. It measures both over %s.",
-			v.rate(movable), v.rate(o.PartitionRate), units.FormatSeconds(o.DecaySeconds))
+		d.Note("At the peak%s, the partitioner diverts keys that send over %s while their partition gets over %s. It measures both over %s.",
+			v.later(), v.rate(movable), v.rate(o.PartitionRate), units.FormatSeconds(o.DecaySeconds))
 	}
 }
 

@@ -40,6 +40,9 @@ func (s schedule) add(d *document.Document) {
 		title = fmt.Sprintf("The groups for higher peaks on %s, which are also the sizes for an autoscaler:", partitions)
 	}
 	table := d.Table(title)
+	if name := s.groupName(); name != "" {
+		addScope(reports.Scope{GroupName: name}, table)
+	}
 	table.Verbose = !s.isDated()
 	hasThreads := slices.ContainsFunc(stages, func(st plan.Stage) bool { return st.Threads > 1 })
 	var hasRemarks bool
