@@ -169,12 +169,16 @@ func (v optionTable) figures(p *plan.Proposal) document.Row {
 	if p.Threads > 1 {
 		group.Gloss = fmt.Sprintf("%d threads each, on %s", p.Threads, units.Plural(p.Partitions, "partition"))
 	}
+	churn := cell.Share("Churn", p.RecordsMovedShare)
+	if p.Remedy() == plan.Overflow { // It diverts more at a higher rate.
+		churn = follows(document.NeedsRun, churn)
+	}
 	return document.Row{
 		follows(document.Utilisation, busiest), group,
 		follows(document.HighestRate, lasts), follows(document.NeedsRun, chanceCell(p)),
 		follows(document.NeedsRun, latencyCell(p)),
 		follows(document.NeedsRun, orderingLossCell(p)),
-		cell.Share("Churn", p.RecordsMovedShare),
+		churn,
 		follows(document.NeedsRun, backtest),
 	}
 }
