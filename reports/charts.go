@@ -24,6 +24,9 @@ const (
 	// Load has a bar for the load of each partition or consumer, in a panel for each strategy.
 	Load ChartName = "load"
 
+	// Limits shows how far the rate, the processing time, the largest key and the largest tenant can each grow.
+	Limits ChartName = "limits"
+
 	// Strategies is the table of [PrintTable], drawn as bars.
 	Strategies ChartName = "strategies"
 
@@ -63,7 +66,7 @@ const (
 
 // ChartNames returns the names of all charts, in the order in which a design review would present them.
 func ChartNames() []ChartName {
-	return []ChartName{Load, Strategies, Keys, Timeline, Partitions, Salts, Skew, Sweep, Growth, Churn, Migration, Tenants, Lag}
+	return []ChartName{Load, Limits, Strategies, Keys, Timeline, Partitions, Salts, Skew, Sweep, Growth, Churn, Migration, Tenants, Lag}
 }
 
 // Question returns the question that the chart answers, such as "How many partitions do we need?". It returns "" for an unknown
@@ -71,6 +74,7 @@ func ChartNames() []ChartName {
 func (n ChartName) Question() string {
 	return map[ChartName]string{
 		Load:       "What does the hot key do, and what does each fix change?",
+		Limits:     "What breaks first?",
 		Strategies: "How do all the strategies compare?",
 		Partitions: "How many partitions do we need?",
 		Salts:      "How many salts, and at what cost?",
@@ -310,7 +314,7 @@ func (c *Charts) keysAreTenants() bool { return c.Tenants > 1 && c.Tenants == c.
 func (c *Charts) traffic() string {
 	switch {
 	case c.HotKeys == 0 && len(c.LargestTenants) > 0 && c.DistinctKeys > 0:
-		return fmt.Sprintf("%s; no key is hot%s, and the largest tenant sends %s.", c.keyCount(), c.assumed(finding.EvenKeys),
+		return fmt.Sprintf("%s; no key is hot%s, and the largest tenant sends %s of the traffic.", c.keyCount(), c.assumed(finding.EvenKeys),
 			units.FormatPercent(c.LargestTenants[0].Share))
 	case c.HotKeys == 0 && c.assumed(finding.EvenKeys) != "" && c.DistinctKeys > 0:
 		return fmt.Sprintf("%s, all equally busy (assumed).", c.keyCount())
@@ -326,12 +330,12 @@ func (c *Charts) traffic() string {
 	}
 	switch {
 	case c.WindowSeconds > 0:
-		return fmt.Sprintf("%s; the largest reaches %s of the peak rate.", c.keyCount(), largest)
+		return fmt.Sprintf("%s; the largest key reaches %s of the peak rate.", c.keyCount(), largest)
 	case c.assumed(others) != "" && len(c.LargestKeys) > 1:
-		return fmt.Sprintf("%s; the largest sends %s, and the second is assumed to send %s.", c.keyCount(), largest,
+		return fmt.Sprintf("%s; the largest key sends %s of the traffic, and the second %s (assumed).", c.keyCount(), largest,
 			units.FormatPercent(c.LargestKeys[1].Share))
 	}
-	return fmt.Sprintf("%s; the largest sends %s.", c.keyCount(), largest)
+	return fmt.Sprintf("%s; the largest key sends %s of the traffic.", c.keyCount(), largest)
 }
 
 // peak is a sentence on the rate of the topic.
@@ -448,7 +452,7 @@ func keyName(k bench.KeyPeak) string {
 	if rank := k.Key.Rank(); rank > 0 {
 		return wording.ByRank(rank, k.Key.Kind())
 	}
-	return wording.Name(k.Key)
+	return wording.Subject(k.Key)
 }
 
 // distinctBy returns the first item for each key.

@@ -73,6 +73,8 @@ func (c *PlanCharts) Chart(name ChartName) (*document.Chart, error) {
 	switch name {
 	case Load:
 		chart = c.load()
+	case Limits:
+		chart, needs = within(c.startScope(), c.limits()), "a feasible plan"
 	case Strategies:
 		chart, needs = c.strategies(), "several options that have a size"
 	case Partitions:
@@ -142,6 +144,12 @@ func (c *PlanCharts) scope(group string) Scope {
 		s.When = InYears(c.advice.Demand.HorizonYears)
 	}
 	return s
+}
+
+// startScope returns the scope of today's rate, and of the group with which the plan starts.
+func (c *PlanCharts) startScope() Scope {
+	start := c.best.AtStart()
+	return Scope{Rate: c.rate(c.advice.Demand.PeakRate), GroupName: c.GroupName, Group: Option{Consumers: start.Consumers, Threads: start.Threads}.group()}
 }
 
 // scopeOver is like scope for figures that are not for one rate.

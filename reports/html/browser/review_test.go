@@ -29,7 +29,7 @@ func (b tab) checkDecision(status string) {
 	assert.Check(b, is.Equal(value[int](b, `visible(".table").filter(e => e.scrollWidth > e.clientWidth).length`), 0))
 	pdf := result(b, chromedp.PrintToPDF(chromedp.PDFPaper(chromedp.PaperA4)))
 	sheets := len(regexp.MustCompile(`/Type /Page\b`).FindAll(pdf, -1))
-	const mostSheets = 7 // A sheet has room for two charts, and the longest of these reviews has eight beside its text.
+	const mostSheets = 8 // A sheet has room for two charts, and the longest of these reviews has nine beside its text.
 	assert.Check(b, sheets >= 1 && sheets <= mostSheets, "the page prints on %d sheets", sheets)
 }
 

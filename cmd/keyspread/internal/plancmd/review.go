@@ -95,6 +95,10 @@ func (v review) opening() *document.Document {
 	}
 	d.Decision, d.Facts = decision{v.planView}.decide()
 	// The first table shares the first screen with the decision, and d.Legend is its key.
+	limits{v.planView}.add(d)
+	if d.Tables != nil {
+		addScope(v.startScope(), d.Tables...)
+	}
 	schedule{v.planView}.add(d)
 	d.Charts = charts{v.planView}.named(reports.Load)
 	d.Basis = words.Paragraph("The figures are simulated.", d.Basis, "Producers write records to partitions, and consumers are the workers that "+

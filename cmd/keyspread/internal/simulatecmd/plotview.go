@@ -50,7 +50,8 @@ func NewGallery(flags remedy.Flags, p *Plots) *Gallery {
 	}
 	for _, name := range names {
 		chart := v.chart(name)
-		usual := name != reports.Sweep && name != reports.Migration // Few inputs have these two, so nobody misses them.
+		// Few inputs have these charts, so nobody misses them.
+		usual := name != reports.Sweep && name != reports.Migration && (name != reports.Limits || p.Plan != nil)
 		switch {
 		case chart != nil:
 			g.Charts = append(g.Charts, chart)
@@ -107,6 +108,8 @@ func (v plotView) chart(name reports.ChartName) *document.Chart {
 		return v.ofPlan(name)
 	case name == reports.Partitions && p.Counts != nil:
 		return v.partitions()
+	case name == reports.Limits:
+		return v.limits()
 	case name == reports.Salts:
 		return v.salts()
 	case name == reports.Skew:
@@ -228,15 +231,12 @@ func (v plotView) salts() *document.Chart {
 	marks := slices.DeleteFunc(v.ownValue(reports.Salts), func(m document.Mark) bool {
 		return !slices.ContainsFunc(points, func(p reports.Point) bool { return p.X == m.X })
 	})
-	chart := v.charts().Salts(marks, points...)
-	for _, r := range v.Setups()[0] { // The chart alone would suggest that salting cannot do better.
+	for _, r := range v.Setups()[0] {
 		if s, salts := r.Strategy.(*strategy.Salted); salts && (s.Chosen || s.Table != nil) && r.SplitShare > 0 && points[0].Salted != "" {
-			load := units.FormatUtilisation(r.Utilisation, chart.Panels[0].Limit)
-			chart.Notes = append(chart.Notes, fmt.Sprintf("With salts that are chosen to land on lightly loaded partitions, the busiest consumer is at %s.", load))
-			break
+			return v.charts().SaltsBeside(v.Options(r)[0], marks, points...)
 		}
 	}
-	return chart
+	return v.charts().Salts(marks, points...)
 }
 
 func (v plotView) skew() *document.Chart {
@@ -318,6 +318,7 @@ func (v plotView) whyNot(name reports.ChartName) string {
 
 var usualReasons = map[reports.ChartName]string{
 	reports.Strategies: "Only one strategy was simulated. Name several, as in --strategy key-hash,salted.",
+	reports.Limits:     "It needs a saved plan, without --set. Make one with keyspread plan -o plan.json.",
 	reports.Partitions: "The strategy fits no other partition count. Add --strategy key-hash.",
 	reports.Salts:      "No key is hot, so there is nothing to salt. It needs an input such as users=5000,top-key=25%.",
 	reports.Skew:       "The largest key of this traffic cannot be scaled. It needs an input such as users=5000,top-key=25%.",
