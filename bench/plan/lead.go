@@ -96,7 +96,7 @@ func (p *planner) forGroup(topic partition.Topic, d Demand) (*planner, error) {
 	if err != nil {
 		return nil, err
 	}
-	other := plannerOf(m, p.runs.background)
+	other := plannerWith(m, p.runs.background)
 	if m.demand.designRate() == p.demand.designRate() && m.demand.growth() > 1 {
 		other.rollout.now = new(p.rollout.beforeGrowth().withDemand(*m.demand))
 		other.rollout.now.demand.GrowthPerYear = 0

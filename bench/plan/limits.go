@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 
+	"gonum.org/v1/gonum/floats/scalar"
+
 	"github.com/keyspread/keyspread/bench/internal/breaking"
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/internal/keysets"
@@ -54,8 +56,25 @@ func (s *situation) limits(plan *Proposal) (metrics.Limits, error) {
 	list, err := subject.Limits()
 	for i := range list {
 		list[i].Group = d.Group
+		if l := &list[i]; a.overflow != nil && l.Change == metrics.RateGrows && l.Bottleneck == metrics.BusiestConsumer {
+			l.Target = s.asScheduled(l.Target)
+		}
 	}
 	return list, err
+}
+
+// asScheduled returns the rate at which a schedule ends a group with the overflow router, if that is the same limit. Its search is
+// coarser, and one screen must not have two figures for one thing.
+func (s *situation) asScheduled(target *float64) *float64 {
+	a := s.alloc
+	rate := s.limitRate(&candidate{
+		allocation: a, utilisation: s.utilisation(a), written: s.writeUtilisation(a), unlucky: s.utilisationOf(a, s.unluckyConsumer(a), 0),
+	})
+	const coarseness = 0.02 // See highestWith.
+	if target != nil && scalar.EqualWithinRel(rate, *target, coarseness) {
+		return &rate
+	}
+	return target
 }
 
 // withNames returns a situation in which generated keys keep the names of its simulation, if its table or its quotas were made

@@ -28,10 +28,10 @@ func newPlanner(t *traffic.Traffic, topic partition.Topic, d Demand) (*planner, 
 	if err != nil {
 		return nil, err
 	}
-	return plannerOf(m, newBackground()), nil
+	return plannerWith(m, newBackground()), nil
 }
 
-func plannerOf(m model, b *background) *planner {
+func plannerWith(m model, b *background) *planner {
 	return &planner{describer: describer{confirmer: newConfirmer(m, b), rollout: &rollout{model: m}}}
 }
 

@@ -94,8 +94,14 @@ func (v review) opening() *document.Document {
 		return d
 	}
 	d.Decision, d.Facts = decision{v.planView}.decide()
-	several{v.planView}.add(d)
+	// The first table shares the first screen with the decision, and d.Legend is its key.
 	limits{v.planView}.add(d)
+	several{v.planView}.add(d)
+	scope := v.startScope()
+	if v.groupName() != "" {
+		scope.GroupName, scope.Group = "", groupByRow
+	}
+	addScope(scope, d.Tables...)
 	schedule{v.planView}.add(d)
 	several{v.planView}.addSchedules(d)
 	d.Charts = charts{v.planView}.named(reports.Load)
@@ -118,14 +124,17 @@ func (v review) factSection() *document.Document {
 	if s.Facts == nil {
 		return nil
 	}
+	if p := v.best; p.Feasible && p.ConsumersToday > 0 {
+		s.Basis = fmt.Sprintf("The plan's figures for today are for %s, and those %s are for %s.", groupOf(p.AtStart()), v.horizon(), groupOf(p))
+	}
 	return s
 }
 
-// statesElsewhere reports whether the status, the table of options or the evidence has a fact. With growth, only the fact
+// statesElsewhere reports whether the decision, the table of options or the evidence has a fact. With growth, only the fact
 // says when today's group reaches the target.
 func (v review) statesElsewhere(f document.Fact) bool {
 	switch f.Label {
-	case "Measured", "Peak":
+	case "Measured", "Peak", decision{v.planView}.whyLabel():
 		return true
 	case "Today":
 		return !v.hasHorizon()
@@ -141,7 +150,10 @@ func (v review) evidenceSection() *document.Document {
 	s.Findings = words.FindingsWithoutFlags(without(v.Findings, migrationCodes))
 	s.Notes = groups{v.planView}.diagnosis()
 	groups{v.planView}.addEvidence(s)
+	measured := len(s.Tables)
 	balance.AddBrokers(s, v.Brokers)
+	addScope(reports.Scope{When: "as measured", Group: "as it runs now"}, s.Tables[:measured]...)
+	addScope(v.scope("of any size"), s.Tables[measured:]...)
 	if s.Charts == nil && s.Notes == nil {
 		return nil
 	}
@@ -160,6 +172,10 @@ func (v review) stepSection() *document.Document {
 	// A page shows only the findings that it has not shown yet.
 	s.Findings = words.FindingsWithoutFlags(without(v.Findings, []finding.Code{finding.SharedKeys}))
 	details{v.planView}.addRouting(s, len(v.best.HotKeys) <= 5)
+	if v.best.Feasible {
+		addScope(v.scope(groupOf(v.best)), s.Tables...)
+		s.Notes = slices.Insert(s.Notes, 0, words.Paragraph("The steps lead to the start of the plan.", v.startScope().String()))
+	}
 	return s
 }
 
@@ -206,9 +222,6 @@ func (v review) assumptionSection() *document.Document {
 	// As a table of the section, the list comes first, and is complete. A page would otherwise repeat it with the minor ones.
 	all := document.Document{Method: document.Simulated, Assumptions: v.assumptions()}
 	s.Tables = append(s.Tables, all.AssumptionTable(true))
-	costs := details{v.planView}.costTable()
-	costs.Verbose = true
-	s.Tables = append(s.Tables, costs)
 	details{v.planView}.addCalculation(s)
 	return s
 }

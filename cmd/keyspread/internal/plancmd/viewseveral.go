@@ -126,7 +126,7 @@ func (s several) add(d *document.Document) {
 	}
 	table := d.Table("")
 	table.Whole = true
-	if s.hasHorizon() {
+	if s.hasHorizon() && !s.forReview {
 		table.Title = "The groups at today's peak:"
 	}
 	passes := "Passes " + s.target() + " at"
