@@ -155,14 +155,15 @@ func formatMultiple(x float64) string {
 }
 
 // Limits returns the chart [Limits], with a bar for each row of [LimitsTable] that has a multiple. It returns nil if none has.
-// The subtitle names the group of the first limit, and c.When.
+// Its scope is the rate and the group of the limits, on the date c.When.
 func (c *Charts) Limits(limits metrics.Limits) *document.Chart {
 	shown := slices.DeleteFunc(NearestLimits(limits), func(l metrics.Limit) bool { return math.IsInf(l.Margin(), 1) })
 	if len(shown) == 0 {
 		return nil
 	}
-	chart := c.newChart(Limits, limitsTitle(shown[0], hasGroups(limits)), calculated, c.limitsCase(shown[0], hasGroups(limits)),
+	chart := c.newChart(Limits, limitsTitle(shown[0], hasGroups(limits)), calculated,
 		"Each row changes one thing, and its bars show the multiple of the planned value that it takes.")
+	chart.Scope = c.limitsScope(limits).String()
 	// A far limit would shrink the near ones, which are the point, so its bar ends at the edge.
 	const longest = 5.0
 	var end float64
@@ -195,17 +196,13 @@ func (c *Charts) Limits(limits metrics.Limits) *document.Chart {
 	return chart
 }
 
-// limitsCase says for which rate and group a limit is.
-func (c *Charts) limitsCase(l metrics.Limit, hasGroups bool) string {
-	rate := units.Rate{PerSecond: l.Rate, Bytes: l.Unit == "bytes/s" || c.PeakRate.Bytes}.InWords()
-	group := units.Plural(l.Consumers, "consumer")
-	switch {
-	case hasGroups:
-		group = "the planned consumers of each group"
-	case l.Threads > 1:
-		group = fmt.Sprintf("%s of %d threads each", group, l.Threads)
+func (c *Charts) limitsScope(limits metrics.Limits) Scope {
+	l := limits[0]
+	s := Scope{When: c.When, Rate: units.Rate{PerSecond: l.Rate, Bytes: c.PeakRate.Bytes}, Group: "as each row says"}
+	if !hasGroups(limits) {
+		s.GroupName, s.Group = cmp.Or(l.Group, c.GroupName), Option{Consumers: l.Consumers, Threads: l.Threads}.group()
 	}
-	return fmt.Sprintf("The peak is %s %s, with %s.", rate, cmp.Or(c.When, "today"), group)
+	return s
 }
 
 func limitsTitle(l metrics.Limit, hasGroups bool) string {
@@ -242,5 +239,5 @@ func lostConsumers(l metrics.Limit, hasGroups bool) string {
 
 // limits is for the plan as it starts.
 func (c *PlanCharts) limits() *document.Chart {
-	return (&Charts{Source: c.Source, Notes: c.Notes, PeakRate: c.rate(c.advice.Demand.PeakRate)}).Limits(c.advice.Limits)
+	return (&Charts{Source: c.Source, Notes: c.Notes, GroupName: c.GroupName, PeakRate: c.rate(c.advice.Demand.PeakRate)}).Limits(c.advice.Limits)
 }

@@ -53,7 +53,7 @@ func ChartsOfPlan(a *plan.Advice) (*PlanCharts, error) {
 		return nil, errors.New("the advice has no evidence; get it from plan.Review, and resolve any blocker among its findings")
 	}
 	c := &PlanCharts{advice: a, evidence: a.Evidence, best: a.Plans[0], Compared: []*plan.Proposal{a.Evidence.Hashing}}
-	c.Notes = Cautions(a.Findings)
+	c.Notes, c.GroupName = Cautions(a.Findings), a.Demand.Group
 	for _, p := range slices.Concat(a.Plans, a.Unfit) {
 		if p.Consumers > 0 && p != a.Evidence.Hashing {
 			c.Compared = append(c.Compared, p)
@@ -74,7 +74,7 @@ func (c *PlanCharts) Chart(name ChartName) (*document.Chart, error) {
 	case Load:
 		chart = c.load()
 	case Limits:
-		chart, needs = within(c.startScope(), c.limits()), "a feasible plan"
+		chart, needs = c.limits(), "a feasible plan"
 	case Strategies:
 		chart, needs = c.strategies(), "several options that have a size"
 	case Partitions:
@@ -144,12 +144,6 @@ func (c *PlanCharts) scope(group string) Scope {
 		s.When = InYears(c.advice.Demand.HorizonYears)
 	}
 	return s
-}
-
-// startScope returns the scope of today's rate, and of the group with which the plan starts.
-func (c *PlanCharts) startScope() Scope {
-	start := c.best.AtStart()
-	return Scope{Rate: c.rate(c.advice.Demand.PeakRate), GroupName: c.GroupName, Group: Option{Consumers: start.Consumers, Threads: start.Threads}.group()}
 }
 
 // scopeOver is like scope for figures that are not for one rate.

@@ -72,14 +72,7 @@ func TestExperimentOfASavedPlan(t *testing.T) {
 	}
 }
 
-func TestOtherGroupHasPlainConsumers(t *testing.T) {
-	// The plan runs at 90%, so the other group may do the same.
-	a := saved(Demand{PeakRate: 180, ConsumerRate: 100}, 4, Proposal{Choice: ShareGroup, Consumers: 8, Utilisation: 0.9})
-	for rate, want := range map[float64]int{200: 1, 199: 2, 50: 4, 49: 0} {
-		got, err := a.ConsumersFor(keysWith(t, 1, 1, 1, 1), partition.Topic{}, rate, 1)
-		assert.NilError(t, err)
-		assert.Equal(t, got, want)
-	}
+func TestLoadsOfAList(t *testing.T) {
 	loads, err := placement.Loads(listOf(t, entry{key: keyAt(1), records: 1}).Keys, partition.Topic{Partitions: 2}, nil, placement.Records)
 	assert.NilError(t, err)
 	assert.DeepEqual(t, loads, []float64{0, 1}, rounding)

@@ -243,24 +243,3 @@ func TestBurstOfManyKeys(t *testing.T) {
 	assert.NilError(t, err)
 	assert.Check(t, partition.Burst.Share == 0 && partition.Partition == 2 && scalar.EqualWithinAbs(partition.Imbalance/4, 0.625, 0.03), "%+v", partition)
 }
-
-// The topic has 1,000/s, evenly on 12 partitions. The limit of a consumer is 80% of its throughput.
-func TestConsumersFor(t *testing.T) {
-	even := weighted(t, users(12_000))
-	a := advise(t, even, plan.Demand{PeakRate: 1000, Partitions: 12, ConsumerRate: 120})
-	assert.Equal(t, a.Plans[0].Partitions, 12)
-	for _, c := range []struct {
-		rate        float64
-		today, want int
-	}{
-		{rate: 2000, today: 1, want: 1},
-		{rate: 500, today: 1, want: 3},
-		{rate: 500, today: 20, want: 20},
-		{rate: 280, today: 1, want: 6}, // Five would suffice for the total, but two of them get three partitions.
-		{rate: 90, today: 1, want: 0},
-	} {
-		got, err := a.ConsumersFor(&traffic.Traffic{Keys: even}, java(t), c.rate, c.today)
-		assert.NilError(t, err)
-		assert.Check(t, got == c.want, "got %d for %+v", got, c)
-	}
-}

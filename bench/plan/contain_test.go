@@ -95,12 +95,6 @@ func TestApplyJudgesTheOtherKeys(t *testing.T) {
 	calm, err := a.Experiment(withBots(t, 200, nil), java(t))
 	assert.NilError(t, err)
 	assert.Check(t, scalar.EqualWithinRel(calm.Traffic.Rate, 200, 1e-4), calm.Traffic.Rate)
-
-	// Another group needs a consumer for each partition too, unless it keeps up with the bot.
-	for rate, want := range map[float64]int{20: 0, 200: 6, 2000: 1} {
-		got, err := a.ConsumersFor(withBots(t, 200, map[string]int64{"bot": 1000}), java(t), rate, 1)
-		assert.Check(t, err == nil && got == want, "%v/s: %d consumers, %v", rate, got, err)
-	}
 }
 
 func TestOnlyAnAcceptedOverloadStays(t *testing.T) {

@@ -140,7 +140,7 @@ func TestNeedOfEvenLoad(t *testing.T) {
 }
 
 func TestTodaysGroup(t *testing.T) {
-	for d, want := range map[Demand][]int{
+	for d, want := range map[*Demand][]int{
 		{Threads: 4, PerThread: true, MaxThreads: 8}:                {1, 0, 4, 8},
 		{Partitions: 1, Threads: 4, PerThread: true, MaxThreads: 2}: {1, 1, 4, 4},
 		{Partitions: 6, Threads: 4, MaxConsumers: 5}:                {5, 5, 1, 1},

@@ -68,20 +68,22 @@ func reviewOf(t *testing.T, d Demand, input *traffic.Traffic) *Evidence {
 }
 
 func TestTopicThatTheSurgeHits(t *testing.T) {
-	for d, want := range map[Demand][]int{
+	for given, want := range map[*Demand][]int{
 		{PeakRate: 100, Partitions: 1, PerThread: true}:                {1, 1, 2},
 		{PeakRate: 100, Partitions: 2, To: 5, Choice: NoKey}:           {5, 3, 1},
 		{PeakRate: 300, Partitions: 2, MaxPartitions: 8}:               {2, 2, 1}, // A key is too large.
 		{PeakRate: 300, To: 7, Consumers: 7}:                           {7, 7, 1}, // the way out that reorders
 		{PeakRate: 100, Consumers: 3, To: 3, LatencyP99Seconds: 0.001}: {3, 3, 1}, // the size of plain hashing
 	} {
+		d := *given
 		s := reviewOf(t, d, withTenants(t)).Tenants.Surge
 		assert.DeepEqual(t, []int{s.Partitions, s.Consumers, s.Threads}, want)
 	}
 }
 
 func TestRunsAreShownUnlessTheTopicIsHealthy(t *testing.T) {
-	for d, shown := range map[Demand]bool{{PeakRate: 79}: false, {PeakRate: 81}: true, {PeakRate: 0.5, ConsumerRate: 1}: true} { // The last needs a smaller poll.
+	for given, shown := range map[*Demand]bool{{PeakRate: 79}: false, {PeakRate: 81}: true, {PeakRate: 0.5, ConsumerRate: 1}: true} { // The last needs a smaller poll.
+		d := *given
 		d.Partitions, d.MaxPartitions = 1, 1
 		e := reviewOf(t, d, keysWith(t, 1))
 		assert.Check(t, (e.After != nil) == shown, d.PeakRate)

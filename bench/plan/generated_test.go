@@ -7,6 +7,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -21,8 +22,8 @@ func described(t testing.TB, description string) *traffic.Traffic {
 	return drawn
 }
 
-// The margin is calculated from a few keys. Here it is checked with whole new traffic that has the larger key.
-func TestKeyMargin(t *testing.T) {
+// The limit comes from the key sets of the planned traffic. Here it is checked with whole new traffic that has the larger key.
+func TestLimitOfAGeneratedKey(t *testing.T) {
 	for name, d := range map[string]plan.Demand{
 		"threads":   {PeakRate: 20_000, ConsumerRate: 125, PerThread: true, MaxPartitions: 24},
 		"consumers": {PeakRate: 20_000, ConsumerRate: 2000},
@@ -32,23 +33,21 @@ func TestKeyMargin(t *testing.T) {
 			if name != "few" {
 				testmode.SkipUnlessLong(t)
 			}
-			const keys = 10_000
 			d.MaxKeySets = allKeySets
-			a, err := adviseBriefly(t.Context(), described(t, "keys=10k,top-key=0.3%"), java(t), d)
+			a, err := adviseBriefly(t.Context(), described(t, "keys=10k,top-key=0.3%,others=equal"), java(t), d)
 			assert.NilError(t, err)
-			m := a.KeyMargin
-			assert.Assert(t, scalar.EqualWithinRel(m.Assumed, 0.003, 0.01) && m.Assumed < m.Limit && m.Limit < m.Overload, "%+v", m)
-			for share, want := range map[float64]float64{m.Limit: 0.8, m.Overload: 1} {
-				later, err := traffic.KeySpace{KeyCount: keys, TopKey: share, Records: 1e9}.Traffic(2, traffic.EveryKey)
+			l, _ := a.Limits.Find(metrics.KeyGrows)
+			assert.Assert(t, scalar.EqualWithinRel(l.Planned, 0.003*d.PeakRate, 0.01) && l.Planned < *l.Target && *l.Target < *l.Overload, "%+v", l)
+			for rate, want := range map[float64]float64{*l.Target: 0.8, *l.Overload: 1} {
+				total := d.PeakRate - l.Planned + rate
+				later, err := traffic.KeySpace{KeyCount: 10_000, TopKey: rate / total, EqualOthers: true, Records: 1e9}.Traffic(2, traffic.EveryKey)
 				assert.NilError(t, err)
-				load, err := a.Apply(later, java(t))
+				load, err := a.ApplyUnder(plan.Conditions{PeakRate: total}, later, java(t))
 				assert.NilError(t, err)
-				assert.Check(t, scalar.EqualWithinRel(load.Utilisation, want, 0.02), "a key of %g gives %g", share, load.Utilisation)
+				assert.Check(t, scalar.EqualWithinRel(load.Utilisation, want, 0.02), "a key of %g/s gives %g", rate, load.Utilisation)
 			}
 		})
 	}
-	recorded := advise(t, withWhale(t, 1000, 0.01), plan.Demand{PeakRate: 6000, ConsumerRate: 2500})
-	assert.Check(t, recorded.KeyMargin == nil)
 }
 
 func TestPlanSeesEveryBurstOfAScenario(t *testing.T) {

@@ -26,6 +26,7 @@ type strain struct {
 	key     int
 	tenants *keyload.Tenants // nil without any
 	tenant  int
+	plateau float64                   // see beyondPlateau
 	reread  map[keyload.Reading]model // see atRate
 
 	latest        breaking.Change // Both bottlenecks need the same changed situation, which can take a pass over the keys.
@@ -154,8 +155,24 @@ func (st *strain) load(c breaking.Change, b metrics.Bottleneck) (_ float64, err 
 		return m.utilisationBeside(a, st.plan.Containment.partitions()), nil
 	case st.plan.LetsBurstsWait():
 		return m.Balance(m.routing(a), m.group(a)).MeanUtilisation, nil
+	case a.overflow != nil && st.Whole && !m.Whole && (c.What == metrics.KeyGrows || c.What == metrics.TenantGrows):
+		return st.beyondPlateau(m.utilisation(a)), nil
 	}
 	return m.utilisation(a), nil
+}
+
+// beyondPlateau corrects the load of a trace with a larger key under the overflow router. That load comes from the fluid, which
+// keeps a hot partition at another level than the real router does. The real level holds until the fluid rises above its own.
+func (st *strain) beyondPlateau(fluid float64) float64 {
+	if st.plateau == 0 {
+		unchanged := st.named.withKeyTimes(st.key, 1)
+		st.plateau = unchanged.utilisation(unchanged.alloc)
+	}
+	replayed := st.utilisation(st.alloc)
+	if fluid <= st.plateau*(1+roundingSlack) {
+		return replayed
+	}
+	return max(replayed, fluid)
 }
 
 // utilisationBeside is like utilisation for the consumers that read more than the contained partitions.

@@ -107,7 +107,7 @@ func TestBlockerWithdrawsEveryPlan(t *testing.T) {
 	a := &Advice{
 		Plans: []*Proposal{{Feasible: true}}, Routing: new(deploy.Plan), Evidence: new(Evidence), Brokers: new(cluster.Report),
 		Count: new(Count), Faster: new(Faster), Binding: new(Binding), Drain: new(metrics.Drain), Oversized: new(Oversized),
-		KeyMargin: new(KeyMargin),
+		Limits: metrics.Limits{{}},
 	}
 	a.AddFindings(kept, finding.Finding{Code: finding.AddsPartitions}, finding.Finding{Code: finding.NoisyPlan})
 	assert.Check(t, a.Plans[0].Feasible && len(a.Findings) == 3)
@@ -118,7 +118,9 @@ func TestBlockerWithdrawsEveryPlan(t *testing.T) {
 func TestClientThatIgnoresKeys(t *testing.T) {
 	topic := topicWith(t, "kafka-go")
 	a := adviceOf(t, plannerOn(t, topic, Demand{PeakRate: 100, Partitions: 2}, &traffic.Traffic{Users: traffic.Population{Count: 1}}))
-	assert.Check(t, a.IgnoresKeys && !a.Plans[0].KeepsOrder && a.KeyMargin == nil && a.Find(NoKey).Choice == "")
+	assert.Check(t, a.IgnoresKeys && !a.Plans[0].KeepsOrder && a.Find(NoKey).Choice == "")
+	_, hasKey := a.Limits.Find(metrics.KeyGrows)
+	assert.Check(t, !hasKey)
 	assert.DeepEqual(t, []float64{a.Today.Utilisation, a.UnkeyedShare, *a.Plans[0].KeysMovedShare}, []float64{0.5, 1, 0}, rounding)
 	assert.DeepEqual(t, plannerOn(t, topic, Demand{PeakRate: 100, Choice: NoKey}, keysWith(t, 1)).allowed(), []Choice{NoKey})
 

@@ -94,8 +94,9 @@ func TestSavedQuotasContainEachSurge(t *testing.T) {
 			overloaded++
 		}
 		assertFitsOwnInput(t, a, &traffic.Traffic{Keys: keys})
-		consumers, err := a.ConsumersFor(&traffic.Traffic{Keys: keys}, java(t), d.ConsumerRate*float64(best.Threads), best.Consumers)
-		assert.Check(t, err == nil && consumers == best.Consumers, "seed %d: an equal group needs %d", seed, consumers)
+		both, equal := beside(t, &traffic.Traffic{Keys: keys}, d, d.AsGroup(""))
+		assert.Check(t, equal.Consumers == best.Consumers, "seed %d: an equal group needs %d", seed, equal.Consumers)
+		assertFitsOwnInput(t, both.ForGroup("other"), &traffic.Traffic{Keys: keys})
 	}
 	assert.Check(t, overloaded > 0)
 }

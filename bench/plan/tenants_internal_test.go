@@ -36,12 +36,13 @@ func TestPoolsOfTenants(t *testing.T) {
 	assert.DeepEqual(t, []any{*routing.Others, routing.QuotaBy}, []any{deploy.TenantPlan{Rate: 50.9, Burst: 5}, "records"}, rounding)
 	assert.Equal(t, strategy.Label(experimentOf(t, p, c.allocation).Strategies[0]), "per-tenant, 2 partitions, quota")
 
-	for d, want := range map[Demand]string{
+	for given, want := range map[*Demand]string{
 		{}: "6 / 6 × 1", {Partitions: 1}: "3 / 3 × 1", {Partitions: 2}: "4 / 4 × 1", {To: 5}: "5 / 5 × 1",
 		{To: 2}: "none", {MaxPartitions: 5}: "none", {MaxConsumers: 5}: "none", {ConsumerRate: 59}: "none",
 		{Partitions: 1, ConsumerRate: 121}: "2 / 2 × 1",
 		{Partitions: 1, ConsumerRate: 201}: "1 / 1 × 1", // All share, and 1.2 × 100 is within the limit.
 	} {
+		d := *given
 		d.PeakRate = 100
 		assert.Equal(t, sizeOf(plannerOf(t, d, withTenants(t)).perTenant(t.Context())), want)
 	}

@@ -56,7 +56,7 @@ func TestNewTopicUsesTodaysThreads(t *testing.T) {
 }
 
 func TestThreadsThatNoPlanCouldUse(t *testing.T) {
-	for d, want := range map[Demand]string{
+	for given, want := range map[*Demand]string{
 		{Threads: 8, PerThread: true, MaxThreads: 4}:                   "Demand.MaxThreads Demand.Threads",
 		{Threads: 8, PerThread: true, MaxThreads: 8, Choice: Threads}:  "Demand.MaxThreads Demand.Choice",
 		{Threads: 8, PerThread: true, ConsumerClient: "kafka-streams"}: "Demand.Threads",
@@ -66,6 +66,7 @@ func TestThreadsThatNoPlanCouldUse(t *testing.T) {
 		{Threads: 8, Partitions: 2, Base: deployedTable("", 2)}: "",
 		{Threads: 64, PerThread: true}:                          "",
 	} {
+		d := *given
 		d.PeakRate, d.ConsumerRate = 100, 100
 		_, err := plannerFor(keysWith(t, 1, 1), partition.Topic{}, d)
 		assert.Check(t, fieldOf(err) == want, "%+v: %v", d, err)

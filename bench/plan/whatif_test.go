@@ -34,9 +34,10 @@ func TestConsumersThatEvenKeysWouldNeed(t *testing.T) {
 }
 
 func TestSmallerGroupIsMentioned(t *testing.T) {
-	for d, want := range map[Demand]int{
+	for given, want := range map[*Demand]int{
 		{PeakRate: 70}: 1, {PeakRate: 161}: 3, {PeakRate: 161, Consumers: 3}: 0, {PeakRate: 1000}: 0, {PeakRate: 70, LatencyP99Seconds: 1}: 0,
 	} {
+		d := *given
 		d.Partitions = 12
 		p := evenLoad(t, d)
 		assert.Equal(t, whatIf{p.describer}.fewestConsumers(t.Context(), p.judge(Today, p.today())), want)
@@ -99,9 +100,10 @@ func TestLimitThatBinds(t *testing.T) {
 
 // The write limit calls for 12 partitions, whatever else the demand says.
 func TestCountThatAMeasuredRateJustifies(t *testing.T) {
-	for d, want := range map[Demand]int{
+	for given, want := range map[*Demand]int{
 		{}: 12, {Compacted: true}: 12, {Joined: true}: 12, {Choice: Today}: 12, {To: 3}: 12, {To: 20}: 20, {MaxPartitions: 3}: 2,
 	} {
+		d := *given
 		d.PeakRate, d.Partitions, d.ConsumerRate, d.PartitionRate = 450, 2, 1, perSecond(100)
 		assert.Equal(t, evenLoad(t, d).justifiedCount(t.Context()), want)
 	}

@@ -85,7 +85,7 @@ func TestWritesCountTheBytesOfAKey(t *testing.T) {
 
 func TestWritesRejectWhatCannotMatter(t *testing.T) {
 	limit := perSecond(100)
-	for d, want := range map[Demand]string{
+	for given, want := range map[*Demand]string{
 		{}:                                      "Demand.PartitionRate",
 		{PartitionRate: limit, ConsumerRate: 5}: "Demand.ConsumerRate",
 		{PartitionRate: limit, Consumers: 5}:    "Demand.Consumers",
@@ -94,6 +94,7 @@ func TestWritesRejectWhatCannotMatter(t *testing.T) {
 		{PartitionRate: DefaultPartitionRate()}:      "Demand.RecordBytes",
 		{PartitionRate: limit, Partitions: 6, To: 3}: "Demand.To",
 	} {
+		d := *given
 		d.PeakRate = 100
 		_, err := SizeForWrites(t.Context(), withKeyOf(t, 1), partition.Topic{}, d)
 		assert.Equal(t, fieldOf(err), want)

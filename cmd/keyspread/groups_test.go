@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -91,7 +92,7 @@ func TestSeveralGroups(t *testing.T) {
 	}
 	output, code := plan()
 	assert.Equal(t, code, exitCheckFailed, "the slow group needs 8 partitions, but only by its measured throughput")
-	assert.Check(t, cmp.Regexp(`--consumer-rate [\d.]+/s[\s\\]+--group slow`, output))
+	assert.Check(t, cmp.Regexp(`--consumer-rate slow=[\d.]+/s,fast=[\d.]+/s[\s\\]+--group slow,fast`, output))
 
 	output, code = plan("--choice", "partitions", "--format", "json")
 	assert.Equal(t, code, exitOK)
@@ -109,10 +110,20 @@ func TestSeveralGroups(t *testing.T) {
 	}
 	steps := map[string]string{}
 	for _, s := range got.Steps {
-		steps[s.Action] = s.Text + s.Command
+		steps[s.Action] += s.Text + s.Command
 	}
 	assert.Check(t, cmp.Contains(steps["drain"], "--group fast --group idle --group slow --group stopped"))
 	assert.Check(t, cmp.Contains(steps["run-consumers"], fmt.Sprint(fast.Consumers, " consumers in group fast")))
+
+	// The saved plan has both groups, and check holds each against the one consumer that it has.
+	saved := filepath.Join(t.TempDir(), "plan.json")
+	output, code = plan("--group", "fast,slow", "--consumer-rate", "slow=400/s,fast=2000/s", "-o", saved)
+	assert.Equal(t, code, exitOK)
+	assert.Check(t, cmp.Contains(output, "The group slow has the highest load"))
+	var checked strings.Builder
+	code = run(t.Context(), []string{"check", saved, "kafka://" + brokers[0] + "/orders"}, nil, &checked, io.Discard)
+	assert.Equal(t, code, exitCheckFailed)
+	assert.Check(t, cmp.Regexp(`^Topic orders fails 1 of \d checks: utilisation \(slow\)\.`, checked.String()))
 
 	output, _ = plan("--group", "stopped")
 	assert.Check(t, strings.HasPrefix(output, "Group stopped lags by 1") && strings.Contains(output, "has no members"), output)

@@ -23,6 +23,7 @@ func (v View) ChartsFor(c *reports.Comparison) *reports.Charts {
 		return charts
 	}
 	charts.Source, charts.Scaled, charts.Assumptions = o.Source, o.Scaled, o.Assumptions
+	charts.GroupName = o.Group
 	// That the column "key" is the key goes without saying.
 	if o.Premise.Key != "" && !strings.HasSuffix(o.Premise.Key, `"key"`) && o.Source != "" && !o.ComparesKeys() {
 		charts.Source = fmt.Sprintf("%s, keyed by %s", o.Source, o.Premise.Key)

@@ -80,7 +80,9 @@ func TestUsageErrors(t *testing.T) {
 		{evenKeys, "needed in records", func(o *Request) { o.BasePath, o.Speed, o.Rate.V.Bytes = saved, noSpeed, true }},
 		{evenKeys, "--retention also needs --brokers", func(o *Request) { o.Retention.Offer(1, setup.FromFlag) }},
 		{evenKeys, "has 1 partitions, not 2", func(o *Request) { o.Brokers = described }},
-		{evenKeys, "apply only to a topic", func(o *Request) { o.GroupName.Origin, o.Speed = setup.FromFlag, noSpeed }},
+		{evenKeys, "apply only to a topic", func(o *Request) {
+			o.Selected, o.Speed = setup.Value[[]string]{V: []string{"a"}, Origin: setup.FromFlag}, noSpeed
+		}},
 		{evenKeys, "--to", func(o *Request) { o.To.V = 1 }},
 		{evenKeys, "--to", func(o *Request) { o.To.V, o.Speed = 1, noSpeed }},
 		{evenKeys, setup.GiveRate, func(o *Request) { o.Rate, o.Speed = setup.Value[setup.Rate]{}, noSpeed }},
@@ -244,30 +246,20 @@ func TestPublish(t *testing.T) {
 	assert.Check(t, f.Plan != nil && !finding.Blocked(f.Findings))
 }
 
-func TestEveryGroupIsSized(t *testing.T) {
-	sizes := func(name string) (consumers []int, unserved string) {
+// A group that has not shown its speed keeps its size, as long as there is a plan.
+func TestUnmeasuredGroupKeepsItsSize(t *testing.T) {
+	sizes := func(name string) (consumers []int) {
 		f := published(t, name, func(o *Request, _ *plan.Advice) {
-			o.Live.Topic = "orders"
-			for _, rate := range []float64{100, 0, 1000, 1} {
-				g := group(fmt.Sprint("at-", rate), lag.Behind)
-				g.ConsumerTopic = "orders"
-				g.ConsumerRate = rate
-				o.Live.All = append(o.Live.All, g)
-			}
+			o.Live.Topic, o.Live.All = "orders", []*lag.Group{group("planned", lag.Behind), group("other", lag.KeepsUp)}
 			o.Live.Planned = o.Live.All[0]
 		})
 		for _, g := range f.All {
 			consumers = append(consumers, g.Consumers)
 		}
-		found, _ := finding.Find(f.Findings, lag.Unserved)
-		return consumers, found.Subject
+		return consumers
 	}
-	consumers, unserved := sizes("consumers")
-	assert.DeepEqual(t, consumers, []int{pageOf(t, "consumers").Plans[0].Consumers, 1, 1, 0})
-	assert.Equal(t, unserved, "at-1")
-	consumers, unserved = sizes("hot-key")
-	assert.DeepEqual(t, consumers, []int{0, 0, 0, 0})
-	assert.Equal(t, unserved, "")
+	assert.DeepEqual(t, sizes("consumers"), []int{pageOf(t, "consumers").Plans[0].Consumers, 1})
+	assert.DeepEqual(t, sizes("hot-key"), []int{0, 0})
 }
 
 func TestUnplanned(t *testing.T) {

@@ -56,7 +56,7 @@ func TestSite(t *testing.T) {
 			o.demand.MeasuredRate = false
 			o.Rate.Origin, o.Assignor.Origin = setup.FromFlag, setup.FromFlag
 			o.Live.Planned.Assignor = "range"
-			o.GroupName.Offer("billing", setup.FromFlag)
+			o.Selected.Offer([]string{"billing"}, setup.FromFlag)
 			o.Live.All = o.Live.All[:1]
 		}},
 		{"saved", func(o *Request) { o.SavesPlan, o.Output, o.demand.By = true, "mine.json", placement.Bytes }},

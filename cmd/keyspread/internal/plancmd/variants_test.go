@@ -396,8 +396,14 @@ func TestNewTopicVariants(t *testing.T) {
 			v.AssumedKeys = true
 			v.Input = ""
 		}},
-		{"described", "no margin", func(v planView) { v.KeyMargin = &plan.KeyMargin{Assumed: 0.1, Limit: 0.1, Overload: 0.2} }},
-		{"described", "one margin", func(v planView) { v.KeyMargin = &plan.KeyMargin{Limit: 0.2, Overload: 0.201} }},
+		{"described", "limits passed", func(v planView) {
+			for i := range v.Limits {
+				v.Limits[i].Target = new(v.Limits[i].Planned / 2)
+			}
+		}},
+		{"described", "limits never reached", func(v planView) {
+			v.Limits = metrics.Limits{{Change: metrics.KeyGrows, Bottleneck: metrics.BusiestConsumer, Planned: 1, TargetUtilisation: 0.8}}
+		}},
 	})
 }
 

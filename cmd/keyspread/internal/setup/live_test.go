@@ -73,7 +73,7 @@ func TestGroupOfALiveTopic(t *testing.T) {
 	assert.DeepEqual(t, s.Live.Planned.Clients, []string{"sarama"})
 
 	assert.Check(t, built(t, Simulating, nil, topic).Live.All == nil, "nobody has asked for the group")
-	s = built(t, Simulating, func(s *Setup) { s.GroupName.Offer("billing", FromFlag) }, topic)
+	s = built(t, Simulating, func(s *Setup) { s.Selected.Offer([]string{"billing"}, FromFlag) }, topic)
 	assert.Check(t, s.Consumers == Value[int]{2, Observed} && s.Speed.V.PerSecond == 70)
 }
 
