@@ -20,13 +20,13 @@ import (
 // is usually [WhatBreaksFirst].
 func LimitsTable(heading string, limits metrics.Limits) *document.Table {
 	table := &document.Table{Whole: true}
-	passes := passesTarget(limits)
+	exceeds := exceedsTarget(limits)
 	for _, l := range NearestLimits(limits) {
 		row := limitRow{l}
 		overload := row.level(l.Overload, l.Target == nil)
 		cells := []document.Cell{
 			{Column: heading, Value: row.name()}, document.Cell{Column: "Group", Value: l.Group}.If(hasGroups(limits)),
-			{Column: "Planned", Value: row.planned()}, {Column: passes, Value: row.level(l.Target, true)}, {Column: "Falls behind", Value: overload},
+			{Column: "Planned", Value: row.planned()}, {Column: exceeds, Value: row.level(l.Target, true)}, {Column: "Falls behind", Value: overload},
 		}
 		table.Add(cells...)
 	}
@@ -36,10 +36,24 @@ func LimitsTable(heading string, limits metrics.Limits) *document.Table {
 // WhatBreaksFirst is the usual heading of [LimitsTable].
 const WhatBreaksFirst = "What breaks first"
 
-// NearestLimits returns the rows of [LimitsTable]: the nearest limit of each kind, in the order of the list.
+// NearestLimits returns the rows of [LimitsTable], in the order of the list. Of several groups, each kind of limit has the one that
+// exceeds its target first, and any other that falls behind before that one does.
 func NearestLimits(limits metrics.Limits) (nearest metrics.Limits) {
+	behindAt := func(l metrics.Limit) float64 {
+		switch {
+		case l.Overload == nil:
+			return math.Inf(1)
+		case l.Planned == 0:
+			return *l.Overload
+		}
+		return l.Multiple(l.Overload)
+	}
 	for _, l := range limits {
-		if !slices.ContainsFunc(nearest, func(n metrics.Limit) bool { return limitRow{n}.name() == limitRow{l}.name() }) {
+		hides := func(n metrics.Limit) bool {
+			isTypical := l.Bottleneck == metrics.UnluckyAssignment && n.Change == l.Change && n.Bottleneck == metrics.BusiestConsumer
+			return (limitRow{n}.name() == limitRow{l}.name() || isTypical) && behindAt(n) <= behindAt(l)
+		}
+		if !slices.ContainsFunc(nearest, hides) {
 			nearest = append(nearest, l)
 		}
 	}
@@ -50,12 +64,12 @@ func hasGroups(limits metrics.Limits) bool {
 	return slices.ContainsFunc(limits, func(l metrics.Limit) bool { return l.Group != limits[0].Group })
 }
 
-// passesTarget names the first level. A recovery time or a group can have a target of its own.
-func passesTarget(limits metrics.Limits) string {
+// exceedsTarget names the first level. A recovery time or a group can have a target of its own.
+func exceedsTarget(limits metrics.Limits) string {
 	if len(limits) == 0 || slices.ContainsFunc(limits, func(l metrics.Limit) bool { return l.TargetUtilisation != limits[0].TargetUtilisation }) {
-		return "Passes its target"
+		return "Exceeds its target"
 	}
-	return "Passes " + targetName(limits[0].TargetUtilisation)
+	return "Exceeds " + targetName(limits[0].TargetUtilisation)
 }
 
 // A limitRow words one limit.
@@ -161,8 +175,8 @@ func (c *Charts) Limits(limits metrics.Limits) *document.Chart {
 	if len(shown) == 0 {
 		return nil
 	}
-	chart := c.newChart(Limits, limitsTitle(shown[0], hasGroups(limits)), calculated,
-		"Each row changes one thing, and its bars show the multiple of the planned value that it takes.")
+	chart := c.newChart(Limits, limitsTitle(shown[0]), calculated,
+		"Each row changes one thing. A bar shows how far that can grow until the busiest consumer reaches the level.")
 	chart.Scope = c.limitsScope(limits).String()
 	// A far limit would shrink the near ones, which are the point, so its bar ends at the edge.
 	const longest = 5.0
@@ -173,7 +187,7 @@ func (c *Charts) Limits(limits metrics.Limits) *document.Chart {
 	column := func(title string) document.BarColumn {
 		return document.BarColumn{Title: title, Axis: document.Axis{Label: "times the planned value", Unit: units.KindRatio}, AtLeast: end}
 	}
-	chart.Table = &document.BarTable{Columns: []document.BarColumn{column(passesTarget(limits)), column("Falls behind")}}
+	chart.Table = &document.BarTable{Columns: []document.BarColumn{column(exceedsTarget(limits)), column("Falls behind")}}
 	for i, l := range shown {
 		row := limitRow{l}
 		bar := func(value *float64, tone document.Tone) document.BarCell {
@@ -190,8 +204,10 @@ func (c *Charts) Limits(limits metrics.Limits) *document.Chart {
 			addNotes(chart, fmt.Sprintf("Bars are cut at %s.", formatMultiple(longest)))
 		}
 	}
-	if lost, found := limits.Find(metrics.ConsumersLost); found && *lost.Overload > 0 {
-		addNotes(chart, lostConsumers(lost, hasGroups(limits)))
+	for _, l := range NearestLimits(limits) {
+		if l.Change == metrics.ConsumersLost && *l.Overload > 0 {
+			addNotes(chart, lostConsumers(l))
+		}
 	}
 	return chart
 }
@@ -205,12 +221,12 @@ func (c *Charts) limitsScope(limits metrics.Limits) Scope {
 	return s
 }
 
-func limitsTitle(l metrics.Limit, hasGroups bool) string {
+func limitsTitle(l metrics.Limit) string {
 	subject, cause := "The plan", map[metrics.Change]string{
 		metrics.RateGrows: "the peak rate", metrics.TimeGrows: "the time for a record", metrics.SpeedFalls: "the time for a record",
 		metrics.KeyGrows: "the largest key's rate", metrics.TenantGrows: "the largest tenant's rate",
 	}[l.Change]
-	if hasGroups {
+	if l.Group != "" {
 		subject = "Group " + l.Group
 	}
 	margin, target := formatMultiple(l.Margin()), targetName(l.TargetUtilisation)
@@ -222,16 +238,16 @@ func limitsTitle(l metrics.Limit, hasGroups bool) string {
 	case l.Bottleneck == metrics.UnluckyAssignment:
 		return fmt.Sprintf("An unlucky assignment overloads a consumer first, at %s the peak rate", margin)
 	case l.Bottleneck == metrics.BusiestPartition:
-		return fmt.Sprintf("The writes to a partition pass %s first, at %s %s", target, margin, cause)
+		return fmt.Sprintf("The writes to a partition exceed %s first, at %s %s", target, margin, cause)
 	case l.Margin() < 1:
 		return fmt.Sprintf("%s is above %s already", subject, target)
 	}
-	return fmt.Sprintf("%s passes %s at %s %s", subject, target, margin, cause)
+	return fmt.Sprintf("%s exceeds %s from %s %s", subject, target, margin, cause)
 }
 
-func lostConsumers(l metrics.Limit, hasGroups bool) string {
+func lostConsumers(l metrics.Limit) string {
 	subject := "The group"
-	if hasGroups {
+	if l.Group != "" {
 		subject = "Group " + l.Group
 	}
 	return fmt.Sprintf("%s also falls behind if it loses %s of its %s.", subject, units.FormatCount(int64(*l.Overload)), units.Plural(l.Consumers, "consumer"))

@@ -39,11 +39,6 @@ func (s schedule) add(d *document.Document) {
 	if !s.isDated() {
 		title = fmt.Sprintf("The groups for higher peaks on %s, which are also the sizes for an autoscaler:", partitions)
 	}
-	if name := s.Demand.Group; name != "" && s.isDated() {
-		title = fmt.Sprintf("The schedule for the group %s, on %s:", name, partitions)
-	} else if name != "" {
-		title = fmt.Sprintf("The sizes of the group %s for higher peaks on %s, which are also those for an autoscaler:", name, partitions)
-	}
 	table := d.Table(title)
 	if name := s.groupName(); name != "" {
 		addScope(reports.Scope{GroupName: name}, table)

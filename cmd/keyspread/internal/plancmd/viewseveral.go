@@ -108,7 +108,7 @@ func (s several) alternative(text string) string {
 	if s.best.Feasible && s.Today != nil && slices.ContainsFunc(s.others(), needsChange) {
 		return ""
 	}
-	return words.Paragraph(text, fmt.Sprintf("That is for the group %s alone, so plan again to size the others.", s.Demand.Group))
+	return fmt.Sprintf("For group %s: %s Then plan again, to size the other groups.", s.Demand.Group, text)
 }
 
 // permission names the groups that keep the others from an option that gives up order.
@@ -129,9 +129,9 @@ func (s several) add(d *document.Document) {
 	if s.hasHorizon() && !s.forReview {
 		table.Title = "The groups at today's peak:"
 	}
-	passes := "Passes " + s.target() + " at"
+	exceeds := "Exceeds " + s.target() + " at"
 	if slices.ContainsFunc(s.others(), func(g *plan.GroupPlan) bool { return s.ofGroup(g).limit() != s.limit() }) {
-		passes = "Passes its target at"
+		exceeds = "Exceeds its target at"
 	}
 	hasThreads := slices.ContainsFunc(s.ConsumerGroups, func(g *plan.GroupPlan) bool { return g.Plan.AtStart().Threads > 1 })
 	for _, g := range s.ConsumerGroups {
@@ -150,7 +150,7 @@ func (s several) add(d *document.Document) {
 		table.Add(append(cells,
 			cell.Count("Consumers", p.Consumers), cell.Count("Threads each", p.Threads).If(hasThreads),
 			cell.Utilisation(loadColumn, load, own.limit()).Judged(document.ToneOf(load, own.limit())),
-			cell.Text(passes, own.targetRate()),
+			cell.Text(exceeds, own.targetRate()),
 		)...)
 	}
 }

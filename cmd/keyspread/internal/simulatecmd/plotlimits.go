@@ -21,20 +21,24 @@ func (p *plotter) addLimits(context.Context) error {
 	if p.setup.Plan == nil || !p.wants(reports.Limits) || len(p.setup.Edits.Set) > 0 {
 		return nil
 	}
-	now, err := p.setup.Situation()
-	if err != nil {
-		return err
-	}
-	now.AtHorizon = now.AtHorizon && (now.FirstGroup || p.setup.Horizon.Stated())
 	var t *traffic.Traffic
 	if p.setup.Input != nil {
 		t = p.setup.Input.Traffic
 	}
-	load, err := now.Advice.ApplyUnder(now.Conditions, t, p.setup.Hashing())
-	if err == nil {
-		p.Limits = &Limits{load.Limits, now.AtHorizon}
+	p.Limits = new(Limits)
+	for _, group := range p.setup.Groups() { // The group that decides the topic need not be the first to break.
+		now, err := group.Situation()
+		if err != nil {
+			return err
+		}
+		now.AtHorizon = now.AtHorizon && (now.FirstGroup || group.Horizon.Stated())
+		load, err := now.Advice.ApplyUnder(now.Conditions, t, group.Hashing())
+		if err != nil {
+			return err
+		}
+		p.Limits.Limits, p.Limits.AtHorizon = append(p.Limits.Limits, load.Limits...).Sorted(), now.AtHorizon
 	}
-	return err
+	return nil
 }
 
 func (v plotView) limits() *document.Chart {
