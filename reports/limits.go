@@ -123,7 +123,7 @@ func (r limitRow) exactly(x float64) string {
 	case "consumers":
 		return units.FormatCount(int64(x))
 	case "seconds":
-		return units.FormatSeconds(x)
+		return units.FormatSecondsTo(x, LimitDigits)
 	}
 	return units.Rate{PerSecond: x, Bytes: r.Unit == "bytes/s"}.Format()
 }

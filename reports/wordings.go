@@ -298,8 +298,8 @@ var wordings = map[finding.Code]wording.Wording{
 	},
 	finding.AboveLimit: {
 		Harm: document.Disruption,
-		Risk: "The plan runs at {{against .Value .Limit}} of capacity, which is above the {{limit .Limit}} target. So it has " +
-			"little room for growth, or to catch up after an outage.",
+		Risk: "{{with .Subject}}Group {{.}}{{else}}The plan{{end}} runs at {{against .Value .Limit}} of capacity, which is above the " +
+			"{{limit .Limit}} target. So it has little room for growth, or to catch up after an outage.",
 		Advice: "Watch the lag. For more room, process records faster, or choose a key with more values.",
 	},
 	finding.TenantSurge: {

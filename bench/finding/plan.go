@@ -17,7 +17,8 @@ const (
 	// consumers share. Count consumers read Total partitions today. If Partitions is set, no plan exceeds that count,
 	// although one might with a stated throughput. Otherwise the plan adds partitions at the user's request.
 	SharedLimit Code = "shared-limit"
-	// AboveLimit means that the plan has a utilisation of Value, which is below 1 but above the Limit.
+	// AboveLimit means that the plan has a utilisation of Value, which is below 1 but above the Limit. Any Subject is
+	// one of several consumer groups, and not the deciding one.
 	AboveLimit Code = "above-limit"
 	// UnknownSize means that a partition receives Value records/s of unknown size. Above Limit bytes each, they
 	// exceed the default throughput of a partition.

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
 )
 
@@ -35,6 +36,11 @@ func (p *planner) follow(ctx context.Context, a *Advice, lead *remedy, g *GroupP
 	a.Limits = append(a.Limits, limits...)
 	if own.Drain != nil { // The producers pause until every group has finished its backlog.
 		a.Drain = &metrics.Drain{Seconds: max(a.Drain.Seconds, own.Drain.Seconds), SecondsPerHour: max(a.Drain.SecondsPerHour, own.Drain.SecondsPerHour)}
+	}
+	if r.flood == nil && r.choice != Quota && !p.withinLimit(r.candidate) && r.utilisation > p.demand.consumerTarget() {
+		a.Findings = append(a.Findings, finding.Finding{
+			Code: finding.AboveLimit, Subject: g.Name, Value: r.utilisation, Limit: p.demand.consumerTarget(),
+		})
 	}
 	isCalm := r.choice == Quota || g.Plan.Containment != nil || p.withinLimit(r.candidate)
 	return (isCalm || alone == nil || !p.withinLimit(alone.candidate)) && (alone == nil || alone.partitions <= lead.partitions), err

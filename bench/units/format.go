@@ -147,7 +147,10 @@ func BareRatio(x float64) string {
 }
 
 // FormatSeconds formats a duration to about two significant digits: "6.9 ms", "30 s", "2.5 h", "7 d".
-func FormatSeconds(s float64) string {
+func FormatSeconds(s float64) string { return FormatSecondsTo(s, 2) }
+
+// FormatSecondsTo is like [FormatSeconds], with so many significant digits.
+func FormatSecondsTo(s float64, digits int) string {
 	if s == 0 {
 		return "0 s"
 	}
@@ -156,10 +159,10 @@ func FormatSeconds(s float64) string {
 		limit float64 // values that round to the limit use the next unit
 	}{{"ns", 1000}, {"µs", 1000}, {"ms", 1000}, {"s", 120}, {"min", 120}, {"h", 48}, {"d", 730}} {
 		if x := s / timeUnits[unit.name].Seconds(); math.Round(math.Abs(x)) < unit.limit {
-			return significant(x, 2) + " " + unit.name
+			return significant(x, digits) + " " + unit.name
 		}
 	}
-	return withUnit(significant(s/Year.Seconds(), 2), " y")
+	return withUnit(significant(s/Year.Seconds(), digits), " y")
 }
 
 // FormatBytes formats a size in decimal units: "512 B", "1.5 MB". Exact multiples of a binary

@@ -59,6 +59,8 @@ var testPages = []testPage{
 		command: "plan keys=200k,top-key=0.3%,tenants=400,top-tenant=20% --rate 20k/s --processing-time 8ms"},
 	{name: "tenants", charts: true, status: "At risk",
 		command: "plan example:npm -p 24 --rate 90000/s --consumer-rate 5000/s"},
+	{name: "groups", charts: true, status: "Fine",
+		command: "plan users=200k,top-key=0.2% --rate 2000/s --processing-time billing=5ms,search=20ms,audit=1ms"},
 	{name: "500-partitions", charts: true, status: "Overloaded",
 		command: "plan example:npm -p 500 --consumers 50 --rate 100000/s --consumer-rate 1500/s"},
 	{name: "spread", charts: true, command: "spread example:npm -p 12,50,1000"},

@@ -152,7 +152,7 @@ func (o Request) evaluate(ctx context.Context, survey *study.Survey, key *study.
 	}
 	result.Source = o.origin()
 	result.Assumptions = finding.MergeAssumptions(result.Assumptions, o.assumptions(advice))
-	result.Demand, result.Need = advice.Demand, advice.Need
+	result.Demand = advice.Demand
 	// The keys and their shares depend neither on the count nor on the names, whose medians would take time.
 	counted := *o.traffic
 	counted.Origin = nil
@@ -163,7 +163,7 @@ func (o Request) evaluate(ctx context.Context, survey *study.Survey, key *study.
 	c := &KeyCandidate{
 		Key: key.String(), detected: key.Today, Order: key.Order, Keys: balance.Keys, UnkeyedShare: advice.UnkeyedShare,
 		Plan: advice.Plans[0], Reorders: !advice.Plans[0].KeepsOrder, Limit: advice.ConsumerTarget(), Oversized: advice.Oversized,
-		Stated: advice.Stated, Findings: advice.Findings, unchanged: advice.Today,
+		Stated: advice.Stated, Findings: advice.Findings, advice: advice, unchanged: advice.Today,
 		uniqueness: uniqueness(key.Template, balance.Keys, float64(balance.Records)*(1-advice.UnkeyedShare)),
 	}
 	if i := slices.IndexFunc(balance.TopKeys, func(k placement.TopKey) bool { return !k.Key.IsZero() }); i >= 0 {
@@ -200,16 +200,18 @@ func uniqueness(key *keytemplate.Template, values int, records float64) float64 
 // compareKeys returns the table of simulate. All keys get today's topic and group. A new topic has neither, so they get
 // those of the cheapest plan, or else the count that even load would need.
 func (o *Request) compareKeys(ctx context.Context, survey *study.Survey, result *KeyChoice) (*study.Table, error) {
-	d, best := result.Demand, result.cheapest()
-	size := best.Plan
+	best := result.cheapest()
+	result.Demand, result.Need = best.advice.Demand, best.advice.Need // With several groups, another may decide for each key.
+	d, size := result.Demand, best.Plan
 	switch today := best.unchanged; {
 	case today != nil:
 		size = &plan.Proposal{Partitions: today.Partitions, Consumers: today.Consumers, Threads: today.Threads}
 	case !size.Feasible:
 		size = &plan.Proposal{Partitions: max(input.DefaultPartitions, int(math.Ceil(d.PeakRate/d.ConsumerRate/best.Limit)))}
 	}
-	s := o.Setup
-	s.Purpose, s.Limits = setup.Simulating, setup.Limits{Target: o.Target} // A simulation has none of the other limits.
+	groups := o.Setup.Groups()
+	s := *groups[max(0, slices.IndexFunc(groups, func(g *setup.Setup) bool { return g.Subject == d.Group }))]
+	s.Purpose, s.Limits = setup.Simulating, setup.Limits{Target: s.Target} // A simulation has none of the other limits.
 	s.OfferDemand(plan.Demand{
 		Partitions: size.Partitions, Consumers: size.Consumers, Threads: size.Threads, Assignor: d.Assignor,
 		By: d.By, ConsumerRate: d.ConsumerRate, PerThread: true, Seed: d.Seed,

@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
@@ -36,6 +37,7 @@ func TestRepeatedCommandStatesWhatWasMeasured(t *testing.T) {
 	}
 	o.Input = &input.Result{Input: &formats.Input{Scan: &profile.Scan{Since: time.Date(2026, 1, 5, 12, 0, 0, 0, time.UTC)}}}
 	o.demand = plan.Demand{MeasuredRate: true, ConsumerRate: 70, To: 24}
+	o.Speed.Offer(setup.Speed{Rate: units.Rate{PerSecond: 70}, Measured: true}, setup.Observed)
 	o.Live.Planned = &lag.Group{Name: "billing", Assignor: "range"}
 	o.Live.All = []*lag.Group{o.Live.Planned, {Name: "audit"}}
 	assert.Equal(t, o.repeatCommand(&plan.Advice{Demand: o.demand}), "plan kafka://host/orders --to 24 "+
@@ -78,7 +80,6 @@ func TestUsageErrors(t *testing.T) {
 		{evenKeys, "--key-encoding with --base", func(o *Request) { o.BasePath = saved; o.Encoding.Offer(&int64Keys, setup.FromFlag) }},
 		{evenKeys, "was made for generated keys", func(o *Request) { o.BasePath = savedPlan(t, "invented") }},
 		{evenKeys, "needed in records", func(o *Request) { o.BasePath, o.Speed, o.Rate.V.Bytes = saved, noSpeed, true }},
-		{evenKeys, "--retention also needs --brokers", func(o *Request) { o.Retention.Offer(1, setup.FromFlag) }},
 		{evenKeys, "has 1 partitions, not 2", func(o *Request) { o.Brokers = described }},
 		{evenKeys, "apply only to a topic", func(o *Request) {
 			o.Selected, o.Speed = setup.Value[[]string]{V: []string{"a"}, Origin: setup.FromFlag}, noSpeed

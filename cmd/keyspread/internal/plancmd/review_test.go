@@ -35,9 +35,9 @@ func TestChartsOfAllCasesAreGoodSlides(t *testing.T) {
 
 func TestReviewTellsOneStory(t *testing.T) {
 	for name, want := range map[string]string{
-		"salted":    "load; Options; The answer in detail; Evidence strategies partitions keys churn lag; Assumptions; Steps",
-		"new-later": "load; Options; The answer in detail; Evidence partitions growth keys churn; Assumptions; Steps",
-		"quota":     "load; Options; The answer in detail; Evidence partitions keys churn lag; Tenants tenants; Assumptions; Steps",
+		"salted":    "load; Options; The answer in detail; Evidence limits strategies partitions keys churn lag; Assumptions; Steps",
+		"new-later": "load; Options; The answer in detail; Evidence limits partitions growth keys churn; Assumptions; Steps",
+		"quota":     "load; Options; The answer in detail; Evidence limits partitions keys churn lag; Tenants tenants; Assumptions; Steps",
 	} {
 		d := Review(pageOf(t, name))
 		parts := []string{strings.Join(ui.FigureNames(d.Charts), " ")}

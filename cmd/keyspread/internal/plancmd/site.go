@@ -61,7 +61,7 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 	if s.Unnamed { // Producers and check apply a plan only to the topic that it names.
 		s.Save = fmt.Sprintf("%s --topic %s -o %s", o.repeatCommand(a, "topic"), s.Topic, words.ShellQuote(s.PlanFile))
 	}
-	s.Readers = o.Live.Readers
+	s.Readers, s.LeftOut = o.Live.Readers, o.Unselected()
 	if !o.Selected.Known() { // The steps concern every group, and not only a selected one.
 		for _, g := range o.Live.All {
 			if g.HasOffsets() && !g.Share { // Otherwise kafka-consumer-groups.sh has no lag to show.

@@ -74,7 +74,7 @@ func TestViewForPrograms(t *testing.T) {
 	f := pageOf(t, "salted").File
 	d := View(f)
 	assert.Check(t, d.Result == f && d.Checks == nil && f.Steps != nil)
-	assert.Equal(t, strings.Join(ui.FigureNames(d.Charts), " "), "load strategies partitions keys churn lag")
+	assert.Equal(t, strings.Join(ui.FigureNames(d.Charts), " "), "load limits strategies partitions keys churn lag")
 	threads := pageOf(t, "threads").File
 	threads.view().best.Poll = &plan.Poll{Records: 7, IntervalMS: 900_000}
 	threads.view().best.Backtest = &plan.Backtest{Utilisation: 0.5, Outcome: plan.Passed}

@@ -133,6 +133,16 @@ func (c capacity) roomLeft() string {
 
 // headroom says what the table of limits cannot: how far the partitions go with more consumers, and when to plan again.
 func (c capacity) headroom() string {
+	tightest := several(c).tightest()
+	text := capacity{tightest}.ownHeadroom()
+	if text == "" || tightest.Demand.Group == c.Demand.Group {
+		return text
+	}
+	return fmt.Sprintf("For group %s: %s", tightest.Demand.Group, text)
+}
+
+// ownHeadroom is like headroom, without regard to other groups.
+func (c capacity) ownHeadroom() string {
 	if schedule(c).isDated() {
 		return schedule(c).countLasts()
 	}

@@ -71,7 +71,7 @@ func (f facts) ofPlan() []document.Fact {
 		{Label: "Threads", Text: capacity{v}.withoutThreads()},
 		{Label: "Latency", Text: f.latency()},
 		{Label: "Quotas", Text: quotas{v}.fact()},
-		{Label: "Order", Text: words.Paragraph(f.order(), change.Reordering())},
+		{Label: "Order", Text: words.Paragraph(several(f).order(f.order()), change.Reordering())},
 		{Label: "Salts", Text: f.salts()},
 		{Label: "Rollout", Text: words.Paragraph(f.churn(), change.Downtime())},
 		{Label: "Catch-up", Text: f.catchUp()},

@@ -150,7 +150,7 @@ func scope(all steps.Groups) string {
 	}
 	if g := all.Planned(); g != nil && len(all.All) > 1 {
 		list = append(list, fmt.Sprintf("The plan is for group %s.", g.Name))
-	} else if g == nil && unsized != nil {
+	} else if g == nil && unsized != nil && !slices.ContainsFunc(all.All, func(g *steps.Group) bool { return !g.Share }) {
 		list = append(list, "The plan assumes a consumer group, but only share groups read the topic.")
 	}
 	if unsized != nil {

@@ -21,6 +21,7 @@ import (
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/document"
+	"github.com/keyspread/keyspread/reports/wording"
 )
 
 // A KeyChoice compares candidates for the key of a topic.
@@ -56,6 +57,7 @@ type KeyCandidate struct {
 	Stated       *plan.StatedGroup `json:"statedGroup,omitempty"` // under the plan of this key
 	Findings     []finding.Finding `json:"-"`
 
+	advice     *plan.Advice
 	unchanged  *plan.Baseline // today's topic and group under this key; nil for a new topic
 	detected   bool           // the input's partitions show that this is today's key
 	uniqueness float64        // see the function of that name
@@ -67,6 +69,33 @@ func planWords(p *plan.Proposal) string {
 		return fmt.Sprintf("%s, with %s", sizeOf(p), reports.ChoiceNoun(p.Choice))
 	}
 	return sizeOf(p)
+}
+
+// needs is like planWords for the plan of the candidate, and names each of several groups.
+func (c *KeyCandidate) needs(when func(*plan.Proposal) *plan.Proposal) string {
+	if c.advice == nil || c.advice.ConsumerGroups == nil {
+		return planWords(when(c.Plan))
+	}
+	var list []string
+	for _, g := range c.advice.ConsumerGroups {
+		list = append(list, fmt.Sprintf("%s in group %s", groupOf(when(g.Plan)), g.Name))
+	}
+	topic := units.Plural(c.Plan.Partitions, "partition")
+	if c.Plan.Choice.Routes() || c.Plan.Choice == plan.NoKey {
+		topic += " and " + reports.ChoiceNoun(c.Plan.Choice)
+	}
+	return fmt.Sprintf("%s, with %s", topic, wording.Series(list, "and"))
+}
+
+// busiest returns the load and the target of the group that is nearest to its target under the plan of the candidate.
+func (c *KeyCandidate) busiest() (load, target float64) {
+	load, target = c.Plan.Utilisation, c.Limit
+	for _, g := range cmp.Or(c.advice, new(plan.Advice)).ConsumerGroups {
+		if own := c.advice.ForGroup(g.Name); own != nil && g.Plan.Utilisation/own.ConsumerTarget() > load/target {
+			load, target = g.Plan.Utilisation, own.ConsumerTarget()
+		}
+	}
+	return load, target
 }
 
 // KeysView shows which key to use, to readers who have not seen the command. It has a failed check if no key works.
@@ -109,9 +138,14 @@ func (k *KeyChoice) document() *document.Document {
 	for _, c := range k.Candidates {
 		needs := k.objection(c)
 		if c.Works {
-			needs = planWords(c.Plan)
+			needs = c.needs(func(p *plan.Proposal) *plan.Proposal { return p })
 		}
-		load := cell.Utilisation(loadColumn, c.Plan.Utilisation, c.Limit).Judged(v.toneOf(c.Plan)).If(c.Works)
+		busiest, target := c.busiest()
+		tone := v.toneOf(c.Plan)
+		if k.Demand.Group != "" {
+			tone = document.ToneOf(busiest, target)
+		}
+		load := cell.Utilisation(loadColumn, busiest, target).Judged(tone).If(c.Works)
 		plans.Add(cell.Text("Key", c.Key), cell.Count("Distinct values", c.Keys).Verbose(), load, cell.Text("Plan", needs))
 		r := k.row(c)
 		csv.Add(cell.Text("key", c.Key), cell.Bool("recommended", c.Key == k.Recommended), cell.Bool("works", c.Works),
@@ -131,6 +165,9 @@ func (k *KeyChoice) document() *document.Document {
 		k.recommend(d, best)
 		v.best, v.Stated = best.Plan, best.Stated
 		d.Summary = append(d.Summary, stated{v}.verdict())
+	}
+	if k.Demand.Group != "" {
+		d.Summarize("The first table is for group %s. The second has the group that is nearest to its target.", k.Demand.Group)
 	}
 	d.Summary = words.NonEmpty(append(d.Summary, scope(k.Groups)))
 	options := table.Options(table.Comparison.Results...)
@@ -200,7 +237,7 @@ func (k *KeyChoice) recommend(d *document.Document, best *KeyCandidate) {
 	default:
 		d.Summarize("To keep the order of each %s, use %s as the key.", entity, key)
 	}
-	d.Summarize("You then need %s.", planWords(best.Plan.AtStart()))
+	d.Summarize("You then need %s.", best.needs((*plan.Proposal).AtStart))
 	if best.Plan.ConsumersToday > 0 {
 		d.Summarize("The group must grow with the traffic, to %s %s.", groupOf(best.Plan), reports.InYears(k.Demand.HorizonYears))
 	}

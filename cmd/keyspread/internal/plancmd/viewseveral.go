@@ -111,14 +111,6 @@ func (s several) alternative(text string) string {
 	return fmt.Sprintf("For group %s: %s Then plan again, to size the other groups.", s.Demand.Group, text)
 }
 
-// permission names the groups that keep the others from an option that gives up order.
-func (s several) permission() string {
-	if s.Ordered == nil {
-		return ""
-	}
-	return fmt.Sprintf("No option may salt or divert keys, because the groups share the routing, and order is needed in %s.", wording.Series(s.Ordered, "and"))
-}
-
 // add adds a table with a row for each group, as it starts.
 func (s several) add(d *document.Document) {
 	if len(s.others()) == 0 || !s.best.Feasible {

@@ -31,9 +31,22 @@ func (s *Setup) GroupNames() (names []string) {
 	return names
 }
 
+// Unselected returns those of [Setup.GroupNames] that --group leaves out, or nil.
+func (s *Setup) Unselected() (names []string) {
+	for _, name := range s.GroupNames() {
+		if s.Selected.Known() && !slices.Contains(s.Selected.V, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // subjects returns the groups that the question is about. It has one empty name if there is only one, and that has no name.
 func (s *Setup) subjects() ([]string, error) {
 	known := s.GroupNames()
+	if err := s.checkUnnamed(slices.Concat(known, s.Selected.V)); err != nil {
+		return nil, err
+	}
 	if s.runsPlan() && s.Plan.Contract.Advice().ConsumerGroups != nil {
 		planned := known[:len(s.Plan.Contract.Advice().ConsumerGroups)]
 		for _, name := range slices.Concat(known, s.Selected.V) {
@@ -88,7 +101,7 @@ func (s *Setup) buildGroups(ctx context.Context) error {
 			return err
 		}
 	}
-	all = append(all, all[0].measuredOthers(all)...)
+	all = append(all, all[0].measuredOthers(all, s.Limits)...)
 	if i := slices.IndexFunc(all, lacksSpeed); i >= 0 && len(all) > 1 {
 		return all[i].errNoSpeed()
 	}

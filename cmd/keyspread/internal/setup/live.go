@@ -112,10 +112,14 @@ func (s *Setup) useNamedGroup() error {
 }
 
 // measuredOthers returns a setup for each running group that has shown its speed, and that is not among those of a plan's question
-// yet. The slowest group decides the partitions, so a plan must not leave one out unless the user does.
-func (s *Setup) measuredOthers(named []*Setup) (others []*Setup) {
+// yet. The slowest group decides the partitions, so a plan must not leave one out unless the user does. The common limits are
+// those that the flags give without a name.
+func (s *Setup) measuredOthers(named []*Setup, common Limits) (others []*Setup) {
 	if s.Purpose != Planning || !s.Speed.Known() || s.Unit() == placement.Bytes {
 		return nil
+	}
+	if s.GroupNames() == nil { // Then those of a deployed plan are common too.
+		common = s.Limits
 	}
 	for _, g := range s.Live.All {
 		isKnown := slices.ContainsFunc(named, func(own *Setup) bool { return own.Live.Planned == g })
@@ -123,7 +127,7 @@ func (s *Setup) measuredOthers(named []*Setup) (others []*Setup) {
 			continue
 		}
 		other := new(*s)
-		other.forgetGroup(Group{}, s.Limits)
+		other.forgetGroup(Group{}, common)
 		other.Subject = g.Name
 		other.offerGroup(g)
 		others = append(others, other)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 )
 
@@ -17,6 +18,9 @@ type Named struct {
 	Group, Flag string
 	offer       func(*Setup) error // nil if a sweep has replaced the value
 }
+
+// An unnamedValue is the one for all other groups, in a list that has names too.
+type unnamedValue struct{ flag, value string }
 
 // thousands matches what follows the comma in a number such as 1,000/s.
 var thousands = regexp.MustCompile(`^[0-9]{3}([^0-9=][^=]*)?$`)
@@ -60,6 +64,7 @@ func (s *Setup) StateByGroup(flag, text string, offer func(s *Setup, value strin
 		case slices.Contains(names[:i], name):
 			return exit.Usagef("--%s: group %s is given twice; remove one of its values", flag, config.Quote(name))
 		case name == "":
+			s.unnamed = append(slices.Clone(s.unnamed), unnamedValue{flag, value})
 			if err := offer(s, value); err != nil {
 				return err
 			}
@@ -72,6 +77,23 @@ func (s *Setup) StateByGroup(flag, text string, offer func(s *Setup, value strin
 	}
 	return nil
 }
+
+// checkUnnamed rejects a value for all other groups if there are none, because the user has then forgotten a name.
+func (s *Setup) checkUnnamed(groups []string) error {
+	for _, u := range s.unnamed {
+		takesIt := func(group string) bool {
+			return !slices.ContainsFunc(s.Named, func(n Named) bool { return n.Flag == u.flag && n.Group == group })
+		}
+		mayHaveMore := s.Source.Kind == input.Topic && !isSpeed(u.flag) // The groups that join a plan have a measured speed.
+		if !slices.ContainsFunc(groups, takesIt) && !mayHaveMore {
+			return exit.Usagef("--%s: %s has no group, and every group has a value of its own; write GROUP=%s, or remove it",
+				u.flag, config.Quote(u.value), u.value)
+		}
+	}
+	return nil
+}
+
+func isSpeed(flag string) bool { return flag == "consumer-rate" || flag == "processing-time" }
 
 // ParseGroups parses the value of --group.
 func ParseGroups(text string) (names []string, _ error) {
@@ -94,7 +116,7 @@ func (s *Setup) useNamed() error {
 		if n.Group != s.Subject || n.offer == nil {
 			continue
 		}
-		if isSpeed := n.Flag == "consumer-rate" || n.Flag == "processing-time"; isSpeed && !hasSpeed {
+		if isSpeed(n.Flag) && !hasSpeed {
 			s.Speed, hasSpeed = Value[Speed]{}, true
 		}
 		if err := n.offer(s); err != nil {

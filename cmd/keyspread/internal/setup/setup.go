@@ -61,7 +61,8 @@ type Setup struct {
 	generatesKeys bool                 // the source is a scenario without recorded keys
 	assumed       []finding.Assumption // the defaults of a run that Scenario has chosen
 	groups        []*Setup             // one for each, if the question is about several
-	unit          placement.Weight     // of all groups; empty until their speeds are known
+	unnamed       []unnamedValue
+	unit          placement.Weight // of all groups; empty until their speeds are known
 	shared        *shared
 }
 

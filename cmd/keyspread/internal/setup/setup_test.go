@@ -86,8 +86,11 @@ func TestEveryFieldOfADemandSurvives(t *testing.T) {
 	}
 	want.By, want.PartitionRate = placement.Bytes, units.Rate{PerSecond: 5}
 	want.Choice, want.ConsumerClient, want.Assignor = plan.Salted, "sarama", assignor.Sticky
+	// The planner derives these from Demand.Groups.
+	want.Readers, want.AllowSharing = 0, false
+	derived := []string{"Group", "Readers", "AllowSharing"}
 	for field, value := range reflect.ValueOf(want).Fields() {
-		assert.Check(t, field.Tag.Get("json") == "-" || !value.IsZero(), "the test does not set %s", field.Name)
+		assert.Check(t, field.Tag.Get("json") == "-" || slices.Contains(derived, field.Name) || !value.IsZero(), "the test does not set %s", field.Name)
 	}
 	s := Setup{Source: input.Named("keys.csv")}
 	s.OfferDemand(want, FromFlag)

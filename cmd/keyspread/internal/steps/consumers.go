@@ -78,7 +78,7 @@ func (c Change) laterSteps() (steps list) {
 
 // AffectedGroups names all groups that read an existing topic, if there are several and the change moves keys. It is usually empty.
 func (c Change) AffectedGroups() string {
-	names := slices.Clone(c.Readers)
+	names := slices.Concat(c.Readers, c.LeftOut)
 	for _, g := range append([]Change{c}, c.Others...) {
 		names = append(names, g.Group)
 	}

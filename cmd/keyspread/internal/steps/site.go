@@ -25,6 +25,7 @@ type Site struct {
 	HasProperties bool     // the user also gave properties with -X, which are never printed
 	Groups        []string // all groups that read the topic; nil if they are unknown
 	Readers       []string // the same with share groups and those without offsets, even if the user has selected only some
+	LeftOut       []string // the groups of the flags or of a deployed plan that the user has not selected
 	// ShareGroups are the share groups that are known to read the topic.
 	ShareGroups []string
 	Uncommitted bool   // the user has said that the consumers read aborted records too
