@@ -58,20 +58,20 @@ func (s *situation) limits(plan *Proposal) (metrics.Limits, error) {
 	for i := range list {
 		list[i].Group = d.Group
 		if l := &list[i]; a.overflow != nil && l.Change == metrics.RateGrows && l.Bottleneck == metrics.BusiestConsumer {
-			l.Target = s.asScheduled(l.Target)
+			l.Target = s.asScheduled(plan, l.Target)
 		}
 	}
 	return list, err
 }
 
-// asScheduled returns the rate at which a schedule ends a group with the overflow router, if that is the same limit. Its search is
-// coarser, and one screen must not have two figures for one thing.
-func (s *situation) asScheduled(target *float64) *float64 {
-	a := s.alloc
-	rate := s.limitRate(&candidate{
-		allocation: a, utilisation: s.utilisation(a), written: s.writeUtilisation(a), unlucky: s.utilisationOf(a, s.unluckyConsumer(a), 0),
-	})
+// asScheduled returns the rate at which the headroom or the schedule ends a group with the overflow router, if that is the same
+// limit. Their search is coarser, and one page must not have two figures for one thing.
+func (s *situation) asScheduled(plan *Proposal, target *float64) *float64 {
 	const coarseness = 0.02 // See highestWith.
+	rate := cmp.Or(plan.AtStart().Headroom, new(Headroom)).Rate
+	if len(plan.Schedule) > 1 {
+		rate = plan.Schedule[0].LastRate
+	}
 	if target != nil && scalar.EqualWithinRel(rate, *target, coarseness) {
 		return &rate
 	}

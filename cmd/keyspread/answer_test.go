@@ -66,7 +66,8 @@ func TestPlanOpensWithItsAnswer(t *testing.T) {
 			}
 			assert.Check(t, is.Regexp(`\d partitions`, unwrapped(blocks[0])))
 			assert.Check(t, is.Regexp(`(?i)(run|keep) .*\d consumer`, unwrapped(blocks[0])))
-			assert.Check(t, is.Regexp(`(Load|With plan) .*runs at \S+% .* down.* Headroom .*Plan again`, unwrapped(blocks[1])))
+			assert.Check(t, is.Regexp(`(Load|With plan) .*runs at \S+% `, unwrapped(blocks[1])))
+			assert.Check(t, is.Regexp(`(?s)\nWhat breaks first.*\nThe peak rate grows .*\nConsumers are lost `, out.String()))
 		})
 	}
 }

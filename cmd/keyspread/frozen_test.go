@@ -220,6 +220,11 @@ func TestFrozenPlans(t *testing.T) {
 		expectFrozen(t, frozenJSON(t, exitCheckFailed, "check", frozenDir+"3f4d87e8/schedule.json", "users=50k", "--rate", "1700/s"),
 			`.verdicts[0].rules[] | select(.rule == "utilisation") | [.consumers, (.message | contains("later group of 12 "))]`, `[7, true]`)
 	})
+	t.Run("groups", func(t *testing.T) {
+		t.Parallel()
+		expectFrozen(t, frozenJSON(t, exitOK, "check", frozenDir+"44d0ab20/groups.json", "users=2000,top-key=0.5%"),
+			`[.verdicts[0].rules[] | select(.rule == "utilisation") | [.group, .consumers, .partitions]]`, `[["search", 17, 48], ["billing", 4, 48]]`)
+	})
 	t.Run("invented", func(t *testing.T) { // The file has the description of its keys.
 		t.Parallel()
 		expectFrozen(t, frozenJSON(t, exitOK, "simulate", frozenPlans+"invented.json"),
@@ -316,6 +321,8 @@ func TestFrozenScenarios(t *testing.T) {
 		"51b57908/scenario-replay.yaml":  replay,
 		"a42925a3/scenario-profile.yaml": profile,
 		"51b57908/scenario-profile.yaml": strings.Replace(profile, `"profile":`, `"coverage": 1, "profile":`, 1),
+
+		"44d0ab20/surge.yaml": `{"workload": {"rate": "100/s", "topKeyRate": "40/s", "topTenantRate": "60/s"}}`,
 
 		"a42925a3/scenario.yaml": `{"name": "keys", "question": "Which strategy helps?", "seed": 42,
 			"workload": {"duration": "4s", "rate": "200/s", "arrivals": {"bursts": {"onShare": 0.25, "period": "2s"}},

@@ -236,28 +236,28 @@ func TestReviewDecides(t *testing.T) {
 		charts string
 	}{
 		"demo": {demo + " --tenant tenant --allow-reorder", document.Overloaded, `editor-603.*overflow, and keep 12 partitions and 12 consumers.*Any key can lose its order`,
-			"load strategies partitions timeline keys churn lag tenants"},
+			"load limits strategies partitions timeline keys churn lag tenants"},
 		"no plan": {demo, document.Overloaded, `No option both keeps up and keeps every key in order.*one of the options below`,
 			"load strategies partitions timeline keys churn lag"},
 		"healthy": {airports + "9000/s", document.Fine, `Keep 12 partitions.*Every key stays in order`,
-			"load partitions keys churn"},
+			"load limits partitions keys churn"},
 		"uneven": {airports + "20000/s", document.Overloaded, `125%.*uneven.*pinning.*must stop.*Pin .*about 15 min`,
-			"load strategies partitions keys churn lag"},
+			"load limits strategies partitions keys churn lag"},
 		"growth": {airports + "20000/s --choice partitions", document.Overloaded,
 			`Grow.*cannot be undone.*must stop.*about 15 min.*times as fast`,
-			"load strategies partitions keys churn lag"},
+			"load limits strategies partitions keys churn lag"},
 		"above the limit": {airports + "15000/s", document.AtRisk, `94%.*above the 80% target`,
-			"load strategies partitions keys churn"},
+			"load limits strategies partitions keys churn"},
 		"only after growth": {airports + "10000/s --growth 100%/y --horizon 1y", document.AtRisk, `Today, .* 63% .* 125% in a year`,
-			"load strategies partitions growth keys churn lag"},
+			"load limits strategies partitions growth keys churn lag"},
 		"compacted": {airports + "20000/s --compacted", document.Overloaded, `without moving keys`,
-			"load strategies partitions keys churn lag"},
+			"load limits strategies partitions keys churn lag"},
 		"threads": {"uniform,keys=5000 -p 12 --consumers 4 --rate 1000/s --processing-time 50ms", document.Overloaded,
-			`equal shares.*threads each.*one consumer is down`, "load partitions churn lag"},
+			`equal shares.*threads each.*one consumer is down`, "load limits partitions churn lag"},
 		"share group": {airports + "20000/s --choice share-group", document.Overloaded, `share group of 36.*No key stays in order`,
-			"load strategies partitions keys churn lag"},
+			"load limits strategies partitions keys churn lag"},
 		"new, without keys": {"--rate 1000/s --consumer-rate 300/s", document.Fine, `new topic.*run 6 consumers.*one consumer is down`,
-			"load partitions churn"},
+			"load limits partitions churn"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if name != "uneven" {
@@ -281,7 +281,7 @@ func TestReviewDecides(t *testing.T) {
 			text.Reset()
 			assert.NilError(t, document.Encode(&text, document.Markdown, short))
 			schedules := strings.Count(c.args, "--growth")
-			assert.Check(t, len(short.AllCharts()) <= 3 && strings.Count(text.String(), "\n| ---") <= 2+schedules, &text)
+			assert.Check(t, len(short.AllCharts()) <= 3 && strings.Count(text.String(), "\n| ---") <= 3+schedules, &text)
 		})
 	}
 }
@@ -317,7 +317,7 @@ func TestReviewWithGrowthLabelsBothTimes(t *testing.T) {
 		assert.NilError(t, document.Encode(&b, document.Text, view))
 		text := strings.Join(strings.Fields(b.String()), " ")
 		assert.Check(t, is.Contains(text, "moves keys with 94% of the traffic"))
-		assert.Check(t, is.Contains(text, "This group reaches the 80% target at 28,700 records/s."))
+		assert.Check(t, is.Contains(text, "The peak rate grows 9,000/s 28,700/s"))
 		assert.Check(t, !strings.Contains(text, "83%") && !strings.Contains(text, "28,500"), text)
 	}
 }
@@ -356,7 +356,8 @@ func TestReviewKeepsToOneCount(t *testing.T) {
 			for _, n := range counts {
 				assert.Check(t, n == a.Plans[0].Partitions || n == a.Demand.Partitions, "%v", counts)
 			}
-			assert.Check(t, is.Contains(fmt.Sprint(d.Sections[1].Facts), "Headroom"))
+			rate, _ := a.Limits.Find(metrics.RateGrows)
+			assert.Check(t, rate.Target != nil && rate.Consumers == a.Plans[0].Consumers, "%+v", rate)
 		})
 	}
 }

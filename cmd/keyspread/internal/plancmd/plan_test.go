@@ -41,7 +41,7 @@ func TestRepeatedCommandStatesWhatWasMeasured(t *testing.T) {
 	o.Live.Planned = &lag.Group{Name: "billing", Assignor: "range"}
 	o.Live.All = []*lag.Group{o.Live.Planned, {Name: "audit"}}
 	assert.Equal(t, o.repeatCommand(&plan.Advice{Demand: o.demand}), "plan kafka://host/orders --to 24 "+
-		"--since 2026-01-05T12:00:00Z --consumer-rate 70/s --group billing --assignor range --observe 0s")
+		"--consumer-rate 70/s --group billing --since 2026-01-05T12:00:00Z --assignor range --observe 0s")
 }
 
 func TestOnePlanNeedsAThroughput(t *testing.T) {

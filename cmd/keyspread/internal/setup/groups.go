@@ -8,6 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports/wording"
@@ -138,9 +139,9 @@ func (s *Setup) errNoSpeed() error {
 }
 
 // capacity returns what the group processes, by which the most demanding one is found without a plan. A group without a size has a
-// consumer for each partition, and an unknown count is taken to be large.
+// consumer for each partition. The input may show the count only later.
 func (s *Setup) capacity() float64 {
-	consumers := min(cmp.Or(s.Consumers.V, math.MaxInt16), cmp.Or(s.Count(), math.MaxInt16))
+	consumers := min(cmp.Or(s.Consumers.V, s.Count(), input.DefaultPartitions), cmp.Or(s.Count(), math.MaxInt16))
 	return s.threadRate().PerSecond * float64(max(1, s.Threads.V)*consumers)
 }
 
