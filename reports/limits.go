@@ -16,9 +16,9 @@ import (
 // This file shows what breaks first, as a table and as a chart.
 
 // LimitsTable returns the table of what breaks first, for the result of [bench.Experiment.Limits] or the Limits of a plan. If those
-// are of several consumer groups, each row has the group that reaches its limit first. The heading names the first column, and
-// is usually [WhatBreaksFirst].
-func LimitsTable(heading string, limits metrics.Limits) *document.Table {
+// are of several consumer groups, they are those of [NearestLimits]. The heading names the first column, and
+// is usually [WhatBreaksFirst]. The column of the unchanged values has the name present, such as "Planned".
+func LimitsTable(heading, present string, limits metrics.Limits) *document.Table {
 	table := &document.Table{Whole: true}
 	exceeds := exceedsTarget(limits)
 	for _, l := range NearestLimits(limits) {
@@ -26,7 +26,7 @@ func LimitsTable(heading string, limits metrics.Limits) *document.Table {
 		overload := row.level(l.Overload, l.Target == nil)
 		cells := []document.Cell{
 			{Column: heading, Value: row.name()}, document.Cell{Column: "Group", Value: l.Group}.If(hasGroups(limits)),
-			{Column: "Planned", Value: row.planned()}, {Column: exceeds, Value: row.level(l.Target, true)}, {Column: "Falls behind", Value: overload},
+			{Column: present, Value: row.planned()}, {Column: exceeds, Value: row.level(l.Target, true)}, {Column: "Falls behind", Value: overload},
 		}
 		table.Add(cells...)
 	}
@@ -175,8 +175,8 @@ func (c *Charts) Limits(limits metrics.Limits) *document.Chart {
 	if len(shown) == 0 {
 		return nil
 	}
-	chart := c.newChart(Limits, limitsTitle(shown[0]), calculated,
-		"Each row changes one thing. A bar shows how far that can grow until the busiest consumer reaches the level.")
+	chart := c.newChart(Limits, limitsTitle(shown[0]),
+		"Each row changes one thing, under the plan. A shorter bar means less room, and so a greater danger.", calculated)
 	chart.Scope = c.limitsScope(limits).String()
 	// A far limit would shrink the near ones, which are the point, so its bar ends at the edge.
 	const longest = 5.0
@@ -185,13 +185,13 @@ func (c *Charts) Limits(limits metrics.Limits) *document.Chart {
 		end = max(end, min(longest, l.Multiple(cmp.Or(l.Overload, l.Target))))
 	}
 	column := func(title string) document.BarColumn {
-		return document.BarColumn{Title: title, Axis: document.Axis{Label: "times the planned value", Unit: units.KindRatio}, AtLeast: end}
+		return document.BarColumn{Title: title, Axis: document.Axis{Label: "room beyond the planned value", Unit: units.KindRatio}, AtLeast: end - 1}
 	}
 	chart.Table = &document.BarTable{Columns: []document.BarColumn{column(exceedsTarget(limits)), column("Falls behind")}}
 	for i, l := range shown {
 		row := limitRow{l}
 		bar := func(value *float64, tone document.Tone) document.BarCell {
-			return document.BarCell{Value: math.Min(longest, l.Multiple(value)), Text: row.level(value, true), Tone: tone}
+			return document.BarCell{Value: math.Max(0, math.Min(longest, l.Multiple(value))-1), Text: row.level(value, true), Tone: tone}
 		}
 		remark := "planned: " + row.planned()
 		if hasGroups(limits) {

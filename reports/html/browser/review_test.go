@@ -36,7 +36,7 @@ func (b tab) checkDecision(status string) {
 // checkEqualFigures requires that every chart and table names its date and its group, and that the decision and the charts have
 // the loads of the table of options.
 func (b tab) checkEqualFigures() {
-	const scope = `(?i)\b(today|in 2 years|at any date)\b.*\. Group: `
+	const scope = `(?i)\b(today|in 2 years|at any date)\b.*\. Group( \S+)?: `
 	charts := value[map[string]string](b, `Object.fromEntries(visible("figure svg").map(svg => [svg.closest("figure").dataset.name,
 		[...svg.querySelectorAll(".scope text")].map(text => text.textContent).join(" ")]))`)
 	for name, text := range charts {

@@ -28,7 +28,7 @@ func addLimits(d *document.Document, v *contract.Verdict, namesTopic bool) {
 	if namesTopic {
 		heading += " in " + v.Topic
 	}
-	d.Tables = append(d.Tables, reports.LimitsTable(heading, v.Limits))
+	d.Tables = append(d.Tables, reports.LimitsTable(heading, "Checked", v.Limits))
 	if v.Trial.Words == nil {
 		return
 	}

@@ -22,7 +22,7 @@ type decision struct{ planView }
 // leaves that open.
 func (v decision) decide() (*document.Decision, []document.Fact) {
 	d := new(document.Decision)
-	d.Status, d.Problem = v.status()
+	d.Status, d.Problem = several(v).status(v.status())
 	var why, how string
 	var cautions []string
 	if v.best.Feasible {
@@ -41,7 +41,7 @@ func (v decision) decide() (*document.Decision, []document.Fact) {
 		d.Action = words.Paragraph(answer(v).sentences()...)
 	}
 	w := warnings(v)
-	for _, f := range slices.Concat(w.ofPlan(), w.doubts()) {
+	for _, f := range slices.Concat(w.ofGroups(), w.ofPlan(), w.doubts()) {
 		cautions = append(cautions, f.Text)
 	}
 	if v.AssumedKeys {

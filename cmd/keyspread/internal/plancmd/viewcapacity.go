@@ -49,7 +49,7 @@ func (c capacity) aim() string {
 	case c.hasHorizon() && n.RequiredRate == c.Need.Rate:
 		return fmt.Sprintf("The topic is sized for the peak %s: %s.", c.horizon(), c.rate(c.Need.Rate))
 	case n.RequiredRate == 2*c.Demand.PeakRate:
-		return fmt.Sprintf("Adding partitions later moves keys, so the topic is sized for twice the peak: %s.", rate)
+		return fmt.Sprintf("Adding partitions later moves keys, so their count is sized for twice the peak: %s.", rate)
 	case n.KeyCeiling > 0:
 		return fmt.Sprintf("The topic is sized for %s. No count handles more than %s, at which the largest key alone reaches %s.",
 			rate, c.roughRate(n.KeyCeiling), c.target())

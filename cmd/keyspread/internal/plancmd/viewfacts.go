@@ -159,7 +159,8 @@ func (f facts) load() string {
 	if f.Today != nil && p.Partitions == f.Today.Partitions && p.Consumers == f.Today.Consumers {
 		varies = variation(f).ofToday(p.Variation)
 	}
-	return words.Paragraph(fmt.Sprintf("The busiest consumer runs at %s of its capacity %s.", load, when), varies, oneDown, f.writes(p))
+	return words.Paragraph(fmt.Sprintf("The busiest consumer runs at %s of its capacity %s.", load, when), varies, oneDown, f.writes(p),
+		several(f).busier())
 }
 
 // otherKeys gives the load and the latency by which a plan is judged if it only contains an overload.

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
@@ -19,7 +20,7 @@ func (l limits) add(d *document.Document) {
 	if l.Limits == nil {
 		return
 	}
-	d.Tables = append(d.Tables, reports.LimitsTable(l.heading(), l.Limits))
+	d.Tables = append(d.Tables, reports.LimitsTable(l.heading(), "Planned", l.Limits))
 	if l.forReview {
 		return
 	}
@@ -35,7 +36,13 @@ func (l limits) add(d *document.Document) {
 // heading says for which date and for which load the limits are. Their table has the size of the group.
 func (l limits) heading() string {
 	var when string
-	if l.hasHorizon() {
+	switch {
+	case l.Today != nil && l.best.Choice != plan.Today: // "Today" would mean the topic as it is.
+		when = " with the plan"
+		if l.hasHorizon() {
+			when = " as the plan starts"
+		}
+	case l.hasHorizon():
 		when = " today"
 	}
 	switch {

@@ -6,7 +6,9 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/reports/wording"
 )
 
@@ -74,4 +76,44 @@ func (s several) tightest() planView {
 		}
 	}
 	return tightest
+}
+
+// busier names the group that is nearest to its target as the plan starts, unless that is the deciding one.
+func (s several) busier() string {
+	if !s.best.Feasible {
+		return ""
+	}
+	share := func(v planView) float64 { return v.best.AtStart().Utilisation / v.limit() }
+	nearest := s.planView
+	for _, g := range s.others() {
+		if share(s.ofGroup(g)) > share(nearest) {
+			nearest = s.ofGroup(g)
+		}
+	}
+	if nearest.best == s.best {
+		return ""
+	}
+	return fmt.Sprintf("Group %s has less room, at %s.", nearest.Demand.Group, nearest.utilisation(nearest.best.AtStart().Utilisation))
+}
+
+// status corrects the state of the deciding group if another is worse off: today, or on a new topic with the plan.
+func (s several) status(tone document.Tone, problem string) (document.Tone, string) {
+	order := []document.Tone{document.Fine, document.AtRisk, document.Overloaded}
+	for _, g := range s.others() {
+		var load float64
+		if g.Today != nil {
+			load = g.Today.Utilisation * g.Demand.PeakRate / g.Need.Rate
+		} else if g.Plan != nil {
+			load = g.Plan.AtStart().Utilisation
+		}
+		target := (&plan.Advice{Demand: g.Demand}).ConsumerTarget()
+		if own := document.ToneOf(load, target); slices.Index(order, own) > slices.Index(order, tone) {
+			tone, problem = own, fmt.Sprintf("The busiest consumer of group %s gets %s of the work that it can do, against a target of %s.",
+				g.Name, units.FormatUtilisation(load, target), units.FormatLimit(target))
+		}
+	}
+	if s.Today == nil {
+		problem = words.Paragraph(problem, s.busier())
+	}
+	return tone, problem
 }

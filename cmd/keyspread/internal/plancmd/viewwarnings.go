@@ -21,7 +21,7 @@ type warnings struct{ planView }
 func (w warnings) list() []document.Finding {
 	// Keys that several tenants share matter only to a per-tenant plan, which they block.
 	findings := slices.DeleteFunc(slices.Clone(w.Findings), func(f finding.Finding) bool { return f.Code == finding.SharedKeys })
-	return slices.Concat(warn(document.Loss, several(w).leftOut(), several(w).overruled()), w.ofPlan(), words.Findings(remedy.All, findings), w.ofOptions(), w.doubts())
+	return slices.Concat(w.ofGroups(), w.ofPlan(), words.Findings(remedy.All, findings), w.ofOptions(), w.doubts())
 }
 
 // warn returns a warning for each text that is not empty.
@@ -30,6 +30,11 @@ func warn(harm document.Harm, texts ...string) (list []document.Finding) {
 		list = append(list, document.Finding{Severity: finding.Warning, Harm: harm, Text: text})
 	}
 	return list
+}
+
+// ofGroups says what the plan does to groups that it does not consider.
+func (w warnings) ofGroups() []document.Finding {
+	return warn(document.Loss, several(w).leftOut(), several(w).overruled())
 }
 
 // ofPlan says what the recommendation can lose, and what it needs first.

@@ -159,7 +159,7 @@ func (w *Writes) whyCount() string {
 	case w.hasHorizon() && n.RequiredRate == w.Rate:
 		aim = fmt.Sprintf("The topic is sized for the peak %s.", reports.InYears(d.HorizonYears))
 	case n.RequiredRate == 2*d.PeakRate:
-		aim = fmt.Sprintf("Adding partitions later moves keys, so the topic is sized for twice the peak: %s.", w.roughRate(n.RequiredRate))
+		aim = fmt.Sprintf("Adding partitions later moves keys, so their count is sized for twice the peak: %s.", w.roughRate(n.RequiredRate))
 	case n.KeyCeiling > 0:
 		aim = words.Paragraph(aim, fmt.Sprintf("No count handles more than %s, at which the largest key alone reaches %s.", w.roughRate(n.KeyCeiling), w.target()))
 	}
