@@ -32,7 +32,7 @@ var otherValues = map[string]string{
 
 	"base": "DIR/base.json", "topic": "other", "to": "40", "to-client": "sarama", "recover": "2h/10m", "latency-p99": "1ms",
 	"max-partitions": "3", "max-consumers": "1", "max-threads": "2 --processing-time 90ms", "allow-reorder": "", "choice": "salted", "brokers": "5",
-	"replication": "2 --brokers 5", "retention": "7d --brokers 5 --record-size 1kB",
+	"replication": "2 --brokers 5", "retention": "3d --brokers 5 --record-size 1kB",
 
 	"strategy": "round-robin", "set": "workload.nullShare=20%", "sweep": "rate=50/s,60/s", "runs": "2", "seed": "7",
 	"warn-only": "", "list": "", "show": "", "schema": "", "dry-run": "", "bootstrap-server": "not-an-address",
@@ -51,7 +51,6 @@ var cannotMatter = map[string]string{
 	`.* --warn-only`:                                                         "no check fails",
 	`check .* --github`:                                                      "only a failure is annotated",
 	`check .* --(compacted|joined)`:                                          "no change is proposed that would move keys",
-	`check .* --tenant`:                                                      "no rule is about tenants",
 	`(check|plot) .* --seed|plot .* --runs`:                                  "the load is calculated, so no chance is involved",
 	`(check|verify) .* --verbose`:                                            "the screen has left nothing out",
 	`plot .* --record-size`:                                                  "the chart of the load counts records",

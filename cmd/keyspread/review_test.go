@@ -251,12 +251,12 @@ func TestReviewDecides(t *testing.T) {
 		"only after growth": {airports + "10000/s --growth 100%/y --horizon 1y", document.AtRisk, `Today, .* 63% .* 125% in a year`,
 			"load limits strategies partitions growth keys churn lag"},
 		"compacted": {airports + "20000/s --compacted", document.Overloaded, `without moving keys`,
-			"load limits strategies partitions keys churn lag"},
+			"load strategies partitions keys churn lag"},
 		"threads": {"uniform,keys=5000 -p 12 --consumers 4 --rate 1000/s --processing-time 50ms", document.Overloaded,
-			`equal shares.*threads each.*one consumer is down`, "load limits partitions churn lag"},
+			`equal shares.*threads each`, "load limits partitions churn lag"},
 		"share group": {airports + "20000/s --choice share-group", document.Overloaded, `share group of 36.*No key stays in order`,
 			"load limits strategies partitions keys churn lag"},
-		"new, without keys": {"--rate 1000/s --consumer-rate 300/s", document.Fine, `new topic.*run 6 consumers.*one consumer is down`,
+		"new, without keys": {"--rate 1000/s --consumer-rate 300/s", document.Fine, `new topic.*run 6 consumers`,
 			"load limits partitions churn"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -270,6 +270,8 @@ func TestReviewDecides(t *testing.T) {
 			assert.Check(t, is.Regexp(c.says, d.Decision.Problem+d.Decision.Action+d.Decision.Caution+fmt.Sprint(d.Facts, d.Sections[1].Facts)))
 			assert.Check(t, is.Equal(strings.Join(ui.FigureNames(d.AllCharts()), " "), c.charts))
 			checkChartsAgree(t, d, page.Advice)
+			lost, found := page.Limits.Find(metrics.ConsumersLost)
+			assert.Check(t, found == page.Plans[0].Feasible && (!found || lost.Consumers == page.Plans[0].AtStart().Consumers))
 
 			var text strings.Builder
 			d.Verbose = true

@@ -20,12 +20,16 @@ import (
 // facts are the labelled paragraphs that follow the answer, in the terminal and in a review alike.
 type facts struct{ planView }
 
+// notableLatency is the p99 latency, in seconds, that is shown without a target. Shorter waits surprise nobody, but a load within
+// the target can hide bursts that wait far longer.
+const notableLatency = 1
+
 // list leaves out the facts that change no decision.
 func (f facts) list() []document.Fact {
 	return slices.DeleteFunc(f.all(), func(fact document.Fact) bool {
 		switch fact.Label {
 		case "Latency":
-			return f.Demand.LatencyP99Seconds == 0
+			return f.Demand.LatencyP99Seconds == 0 && cell.OrNaN(f.best.LatencyP99Seconds) < notableLatency
 		case "Headroom": // The reason for the count already says how far that goes.
 			return capacity(f).whyCount() != "" && f.Demand.LatencyP99Seconds == 0 && !schedule(f).lacksAnything()
 		}
