@@ -146,7 +146,12 @@ func (st *strain) load(c breaking.Change, b metrics.Bottleneck) (_ float64, err 
 	case isThrottled && b == metrics.BusiestPartition:
 		return slices.Max(limiter{m}.throttle(a).written) / m.demand.writeRate(), nil
 	case isThrottled:
-		return m.Tenants().Under(m.simulatedSetup(a), nil).Utilisation(*a.quotas), nil
+		const ample = 1e9
+		loads := m.Tenants().Under(m.simulatedSetup(a), nil)
+		if admitted := loads.Utilisation(*a.quotas); c.What != metrics.KeyGrows || admitted < loads.Utilisation(a.quotas.Times(ample)) {
+			return admitted, nil
+		}
+		return m.utilisation(a), nil // No quota stops the key yet, so this is the median over its names, as in a simulation.
 	case b == metrics.BusiestPartition:
 		return m.writeUtilisation(a), nil
 	case b == metrics.UnluckyAssignment:
@@ -195,8 +200,15 @@ func (st *strain) changed(c breaking.Change) (*situation, error) {
 		s.model = with(s.model, func(d *Demand) { d.ConsumerRate /= c.Factor })
 	case metrics.ConsumersLost:
 		s.alloc.spare = false
-		return s.withGroup(s.consumers-c.Lost, s.alloc.threadsEach()), nil
+		left := s.consumers - c.Lost
+		if n := s.alloc.partitions; s.alloc.shared && left > n { // A partition can count only on members that no other one has.
+			left -= left % n
+		}
+		return s.withGroup(left, s.alloc.threadsEach()), nil
 	case metrics.KeyGrows:
+		if s.alloc.fitting == nil { // Quotas are made for the tenants, so the name of a key remains a matter of chance.
+			return s.withKeyTimes(st.key, c.Factor), nil
+		}
 		return st.named.withKeyTimes(st.key, c.Factor), nil
 	case metrics.TenantGrows:
 		return st.named.weighted(st.tenants.WeightsFor(st.tenant, c.Factor)), nil
