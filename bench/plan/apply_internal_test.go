@@ -7,6 +7,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -52,7 +53,11 @@ func TestLoadUnderASavedPlan(t *testing.T) {
 		Utilisation: 0.6, OneKey: true, Limit: 0.9, Fits: true, HottestRate: 6, PartitionLimit: 18, Rate: 9,
 		TodayRate: 9, KnownRate: 9, Partitions: 3, Consumers: 1, Threads: 2, Start: time.Unix(60, 0), Window: time.Minute,
 	}
-	assert.DeepEqual(t, apply(withBurst(t)), want, rounding)
+	got := apply(withBurst(t))
+	key, _ := got.Limits.Find(metrics.KeyGrows) // It has 6 records/s, and a thread takes 10.
+	assert.DeepEqual(t, []float64{key.Planned, *key.Target, *key.Overload}, []float64{6, 9, 10}, rounding)
+	want.Limits = got.Limits
+	assert.DeepEqual(t, got, want, rounding)
 	assert.Check(t, !apply(byMinute(t, []float64{10.1}, []float64{10.1})).Fits, "chance never excuses an overload")
 
 	a = saved(Demand{PeakRate: 12, ConsumerRate: 10}, 3, Proposal{Choice: NoKey, Consumers: 4})

@@ -31,7 +31,7 @@ func TestPrintsTheTableAndSavesTheChart(t *testing.T) {
 	table, err := os.ReadFile("table.txt")
 	assert.NilError(t, err)
 	// The largest key has 25% of the records, and is the only one that the strategy splits or moves.
-	for _, row := range []string{`Salt the 4 largest keys`, `Isolate the 3 largest keys`, `rotation .* 25% seen +25% `} {
+	for _, row := range []string{`Salt the 4 largest keys`, `Isolate the 3 largest keys`, `rotation .* 25% seen +25%$`} {
 		assert.Check(t, regexp.MustCompile(`(?m)^`+row).Match(table), "no row %q in\n%s", row, table)
 	}
 	chart, err := os.ReadFile("load.png")
