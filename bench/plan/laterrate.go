@@ -37,11 +37,6 @@ func (a *Advice) measured() bool {
 	return a.Window != nil && !a.Window.Scaled || a.Demand.PeakRate == 0
 }
 
-// scaledDownBy returns the factor, at most 1, by which the user has scaled the planned trace.
-func (a *Advice) scaledDownBy() float64 {
-	return a.Demand.PeakRate / max(a.Demand.PeakRate, cmp.Or(a.Window, new(Window)).Rate)
-}
-
 // read returns a model for the traffic at the rate of the whole topic that the conditions give.
 func (a *Advice) read(c Conditions, t *traffic.Traffic, topic partition.Topic) (model, error) {
 	d, rule := a.savedDemand(), keyload.AtLeastKnown

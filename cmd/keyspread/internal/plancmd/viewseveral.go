@@ -196,5 +196,5 @@ func (s several) firstLasts() string {
 		return ""
 	}
 	next := first.Plan.Schedule[1]
-	return fmt.Sprintf("From %s, run %s in group %s, and then follow the schedules.", schedule{s.planView}.date(next.Rate), groupAt(next), first.Name)
+	return fmt.Sprintf("From %s, run %s in group %s, and then follow the schedules.", schedule(s).date(next.Rate), groupAt(next), first.Name)
 }
