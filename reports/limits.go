@@ -50,8 +50,8 @@ func NearestLimits(limits metrics.Limits) (nearest metrics.Limits) {
 	}
 	for _, l := range limits {
 		hides := func(n metrics.Limit) bool {
-			isTypical := l.Bottleneck == metrics.UnluckyAssignment && n.Change == l.Change && n.Bottleneck == metrics.BusiestConsumer
-			return (limitRow{n}.name() == limitRow{l}.name() || isTypical) && behindAt(n) <= behindAt(l)
+			isTypical := l.Bottleneck == metrics.UnluckyAssignment && n.Bottleneck == metrics.BusiestConsumer
+			return n.Change == l.Change && (n.Bottleneck == l.Bottleneck || isTypical) && behindAt(n) <= behindAt(l)
 		}
 		if !slices.ContainsFunc(nearest, hides) {
 			nearest = append(nearest, l)
