@@ -142,6 +142,7 @@ func (m model) limitRate(c *candidate) float64 {
 	if c.overflow != nil {
 		// The router diverts more as traffic grows, so the answer takes a search. It cannot do better than even load.
 		even := d.fullness(m.evenRate(c.allocation)/float64(c.threads)/d.ConsumerRate, 0)
+		m := m.shortened()
 		growth = highestWith(min(1, growth), 1/even, func(growth float64) bool {
 			return m.overflowFullness(c.allocation, growth) <= 1
 		})

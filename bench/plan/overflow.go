@@ -51,6 +51,33 @@ func (m model) overflowFullness(a allocation, growth float64) float64 {
 	return growth * max(m.demand.fullness(m.utilisation(a), m.writeUtilisation(a)), m.utilisationOf(a, m.unluckyConsumer(a), 0))
 }
 
+// shortened returns the model for a search that sends the records through the router at every step. That is the model of an
+// excerpt if the trace is long. Its busiest window can be about 2% quieter, as it has fewer windows that are busy by chance.
+func (m model) shortened() model {
+	if m.excerpt == nil { // The estimate of a what-if has no rows of its own.
+		return m
+	}
+	if t := m.excerpt(); t != nil {
+		return m.withEstimate(t, *m.demand)
+	}
+	return m
+}
+
+// newExcerpt returns the estimate for [model.shortened], or nil. The limit is that of [keyload.New].
+func (t *estimate) newExcerpt(limit float64) *estimate {
+	const rows = 100_000 // A search then takes about a tenth of a second.
+	if !t.Whole || t.Aggregated() || len(t.Rows) <= 2*rows {
+		return nil
+	}
+	s, shorter := t.Excerpt(rows)
+	if !shorter {
+		return nil
+	}
+	excerpt := newEstimate(s, t.Scale, limit, t.maxKeySets)
+	excerpt.inBytes = t.inBytes
+	return excerpt
+}
+
 // afterGrowth returns an allocation whose router diverts as if the traffic had grown by a factor. More traffic is the
 // same as smaller budgets.
 func (a allocation) afterGrowth(growth float64) allocation {
@@ -265,7 +292,8 @@ type overflowReplay struct {
 	router     salting.Overflow
 	partitions int
 	rows       traffic.Trace
-	keyRates   []float64 // the result of replayedKeyRates, or nil
+	sample     keyload.Sample // of those rows
+	keyRates   []float64      // the result of replayedKeyRates, or nil
 }
 
 // diverted returns the sample with each record's partition in the place of its key. Every row must be one record.
@@ -280,8 +308,9 @@ func (t *estimate) diverted(a allocation) keyload.Sample {
 		r.rows = append(r.rows[:0], t.Rows...)
 		// The budgets are for the planned rate, so the trace is sped up to that rate.
 		r.route(t.Table, t.Digests.Client(), t.Scale*float64(t.Width)/1e9)
+		r.sample = t.Rekeyed(a.partitions, r.rows)
 	}
-	return t.Rekeyed(a.partitions, r.rows)
+	return r.sample
 }
 
 // replayedKeyRates is like fluidKeyRates for the real router. The caller must not change the result.

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"sort"
+	"sync"
 	"time"
 
 	"github.com/keyspread/keyspread/partition/routers"
@@ -27,7 +28,9 @@ type Rates struct {
 	Duration int64            // the length of the run in nanoseconds
 
 	arrivals varying // nil unless the arrival process changes its rate
-	counts   *counts // nil unless keys come from a trace or are sessions
+	// counts is nil unless keys come from a trace or are sessions. Few strategies need those of a trace, and counting takes
+	// longer than simulating it.
+	counts func() *counts
 }
 
 // Steady reports whether the expected rate of every key is known to be constant over the whole run. It is false with [Bursts]
@@ -49,16 +52,19 @@ func (r *Rates) Mean() []float64 {
 func (r *Rates) Select(keys []int, n int) *Rates {
 	selected := &Rates{Base: make([]float64, n), Duration: r.Duration, arrivals: r.arrivals}
 	if r.counts != nil {
-		selected.counts = new(*r.counts)
-		selected.counts.keys = make([][]bin, n)
+		selected.counts = sync.OnceValue(func() *counts {
+			c := *r.counts()
+			c.keys = make([][]bin, n)
+			for i, key := range keys {
+				c.keys[i] = r.counts().keys[key]
+			}
+			return &c
+		})
 	}
 	position := map[int32]int32{}
 	for i, key := range keys {
 		position[int32(key)] = int32(i)
 		selected.Base[i] = r.Base[key]
-		if r.counts != nil {
-			selected.counts.keys[i] = r.counts.keys[key]
-		}
 	}
 	for _, w := range r.Windows {
 		if i, ok := position[w.Key]; ok {
@@ -78,15 +84,16 @@ func (s *Stream) Rates() *Rates {
 	r := &Rates{Base: make([]float64, s.keys.Len()), Duration: s.duration}
 	r.Unkeyed = s.traffic.Rate * s.nullShare
 	if s.needsCounting() {
-		r.counts = s.count(s.duration)
-		for key, bins := range r.counts.keys {
+		c := s.count(s.duration)
+		r.counts = func() *counts { return c }
+		for key, bins := range c.keys {
 			for _, b := range bins {
 				r.Base[key] += float64(b.records)
 			}
 			r.Base[key] *= second / float64(s.duration)
 		}
 		if s.replay != nil {
-			r.Unkeyed = max(0, r.counts.records(0, r.counts.end)*second/float64(s.duration)-pairwiseSum(r.Base))
+			r.Unkeyed = max(0, c.records(0, c.end)*second/float64(s.duration)-pairwiseSum(r.Base))
 		}
 		return r
 	}
@@ -94,7 +101,7 @@ func (s *Stream) Rates() *Rates {
 		// The hot keys are listed as windows below. Counting their records too would include them twice.
 		base := *s.streamPlan
 		base.hot = nil
-		r.counts = base.count(min(s.duration, s.replay.length()))
+		r.counts = sync.OnceValue(func() *counts { return base.count(min(base.duration, base.replay.length())) })
 	} else {
 		r.arrivals, _ = s.traffic.arrivals().(varying)
 	}
@@ -209,7 +216,7 @@ func (d Diurnal) peak(from, to int64) float64 {
 func (r *Rates) RateWindows(threshold float64) []hotkeys.Window {
 	switch {
 	case r.counts != nil:
-		return r.countedWindows(r.counts.seconds, threshold)
+		return r.countedWindows(r.counts().seconds, threshold)
 	case r.arrivals == nil:
 		return nil
 	}
@@ -249,7 +256,7 @@ func (r *Rates) ShareWindows(threshold float64) []hotkeys.Window {
 	if r.counts == nil {
 		return nil
 	}
-	list, total := r.countedWindows(r.counts.records, threshold), pairwiseSum(r.Base)+r.Unkeyed
+	list, total := r.countedWindows(r.counts().records, threshold), pairwiseSum(r.Base)+r.Unkeyed
 	for i := range list {
 		list[i].Rate *= total
 	}
@@ -261,7 +268,7 @@ func (r *Rates) ShareWindows(threshold float64) []hotkeys.Window {
 func (r *Rates) BasePeak() float64 {
 	switch {
 	case r.counts != nil:
-		return r.counts.peak(r.counts.all)
+		return r.counts().peak(r.counts().all)
 	case r.arrivals != nil:
 		return (pairwiseSum(r.Base) + r.Unkeyed) * r.arrivals.peak(0, r.Duration)
 	}
@@ -280,7 +287,7 @@ func (r *Rates) hotKeys() map[int]bool {
 // countedWindows returns the segments of each counted key as windows. per decides whether their values, and the
 // threshold, are rates or shares.
 func (r *Rates) countedWindows(per exposure, threshold float64) []hotkeys.Window {
-	c, hot := r.counts, r.hotKeys()
+	c, hot := r.counts(), r.hotKeys()
 	exceeds := func(b bin) bool { return float64(b.records) > threshold*per(b.second, b.second+1) }
 	var windows []hotkeys.Window
 	for key, bins := range c.keys {

@@ -82,12 +82,16 @@ func (t Traffic) checkTrace() *finding.FieldError {
 		return finding.Invalid("Keys", "set the table that the trace refers to", "required with a trace")
 	case len(t.Trace) == 0:
 		return finding.Invalid("Trace", "add records with times", "the trace is empty")
-	case !slices.IsSortedFunc(t.Trace, byTime):
-		return finding.Invalid("Trace", "sort it", "the rows are not in time order")
 	}
 	keys := t.Keys.Len()
 	tenants := max(1, len(t.Keys.TenantNames()))
-	for i, row := range t.Trace {
+	previous := t.Trace[0].Time
+	for i := range t.Trace {
+		row := &t.Trace[i]
+		if row.Time < previous {
+			return finding.Invalid("Trace", "sort it", "the rows are not in time order")
+		}
+		previous = row.Time
 		if row.Key < 0 || int(row.Key) >= keys || row.Tenant < 0 || int(row.Tenant) >= tenants {
 			return finding.Invalid("Trace", "use the indexes of the key table", "row %d has an unknown key or tenant", i)
 		}

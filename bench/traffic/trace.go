@@ -25,7 +25,21 @@ type Row struct {
 
 // Sort puts the rows in time order. The sort is stable, because Kafka's timestamps have only milliseconds, and the records of
 // a key must keep their order within one millisecond.
-func (t Trace) Sort() { slices.SortStableFunc(t, byTime) }
+func (t Trace) Sort() {
+	if !t.isSorted() {
+		slices.SortStableFunc(t, byTime)
+	}
+}
+
+// isSorted is several times as fast as slices.IsSortedFunc, which copies every row.
+func (t Trace) isSorted() bool {
+	for i := 1; i < len(t); i++ {
+		if t[i].Time < t[i-1].Time {
+			return false
+		}
+	}
+	return true
+}
 
 func byTime(a, b Row) int { return cmp.Compare(a.Time, b.Time) }
 

@@ -3,7 +3,6 @@ package keyload
 import (
 	"math"
 	"math/rand/v2"
-	"sort"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -30,10 +29,7 @@ func (t *Traffic) ArrivalsAround(w Span) *traffic.Traffic {
 	if !t.hasArrivals() || w.from == w.to {
 		return nil
 	}
-	firstFrom := func(time int64) int {
-		return sort.Search(len(t.Rows), func(i int) bool { return t.Rows[i].Time >= time })
-	}
-	wider := Span{from: firstFrom(t.Rows[w.from].Time - t.Width/2), to: firstFrom(t.Rows[w.to-1].Time + t.Width/2 + 1)}
+	wider := Span{from: t.firstFrom(t.Rows[w.from].Time - t.Width/2), to: t.firstFrom(t.Rows[w.to-1].Time + t.Width/2 + 1)}
 	if arrivals := t.arrivalsIn(wider); arrivals != nil {
 		return arrivals
 	}

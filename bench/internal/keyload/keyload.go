@@ -30,6 +30,7 @@
 // # Where to find what
 //
 //	read traffic as rows in time order           [Read] (read.go, sample.go)
+//	slide a window over those rows               [Sample.Slide] (slide.go, bursts.go), with a memo of the results (memo.go)
 //	choose the busiest windows                   [New] (windows.go), or [OfStream] for generated records (stream.go)
 //	the loads in those windows                   [Traffic.Balance] and [Traffic.Bound] (this file)
 //	the loads in the worst of all windows        [Traffic.Utilisation] and [Traffic.Imbalance] (worst.go)
@@ -38,7 +39,7 @@
 //	the keys and tenants that are delayed        [Others.Delay] (delay.go, overload.go)
 //	the tenants that cause the delay             [Tenants.Noisy] (noisy.go)
 //	the tenants' loads, and quotas for them      [Tenants.Under] (tenantloads.go, quotas.go, surges.go, admit.go)
-//	what moves from one routing to another       [Traffic.Switch] (switch.go)
+//	what moves from one routing to another       [Traffic.Switch] (switch.go, backlog.go)
 //	reasons to doubt these figures               [Traffic.Doubts] (doubts.go)
 package keyload
 

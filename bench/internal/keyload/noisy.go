@@ -112,7 +112,7 @@ func (n *Tenants) Noisy(hashing Setup, limit float64) int {
 	if n.inRows && t.Whole { // The rows also show when many small keys of a tenant are busy together.
 		at := t.busiestSpan(hashing, busiest)
 		for _, row := range t.Rows[at.from:at.to] {
-			add(int(row.Key), int(row.Tenant), t.Scale*t.amount(row))
+			add(int(row.Key), int(row.Tenant), t.Scale*t.amount(&row))
 		}
 	} else {
 		n.visit(t.WorstWindow(hashing), add)
@@ -173,7 +173,7 @@ func (n *Tenants) OverloadWithout(tenant int, s Setup) *Window {
 func (t *Traffic) busiestSpan(s Setup, consumer int) (busiest Span) {
 	gauges, partsOf := t.gauges(s)
 	var highest float64
-	for i, peak := range t.peaksOf(len(gauges), partsOf, nil) {
+	for i, peak := range t.peaksOf(len(gauges), partsOf, baseLoad{}) {
 		if u := peak.Amount / gauges[i].capacity; gauges[i].consumer == consumer && u > highest {
 			busiest, highest = peak, u
 		}

@@ -1,6 +1,7 @@
 package keyload
 
 import (
+	"math"
 	"slices"
 
 	"gonum.org/v1/gonum/floats"
@@ -84,55 +85,70 @@ func (t *Traffic) utilisationsIn(s Setup, w *Window) []float64 {
 	return utilisations
 }
 
-// A gauge follows the amount of a consumer, or of one key's thread, while a window slides over the rows.
+// A gauge stands for a consumer, or for one key's thread, while a window slides over the rows.
 type gauge struct {
 	consumer int
 	capacity float64 // as an amount in one window
-	amount   float64 // of the rows that are counted one by one
-	steady   float64 // its share of the other rows
+	steady   float64 // its share of the rows that are not counted one by one
 }
 
 // addRows adds every sliding window. As in ownerPeaks, the steady keys have their mean shares unless the trace is counted
 // exactly.
 func (t *Traffic) addRows(o *Overload, s Setup) {
-	gauges, partsOf := t.gauges(s)
-	var watched []*gauge // Usually few consumers are ever overloaded, and each window looks only at those.
-	for i, g := range gauges {
-		if isOverloaded(o.Utilisations[g.consumer]) {
-			watched = append(watched, &gauges[i])
-		}
+	ever := make([]bool, len(o.Utilisations))
+	for consumer, u := range o.Utilisations {
+		ever[consumer] = isOverloaded(u)
 	}
-	if watched == nil {
+	if floats.Count(isOverloaded, o.Utilisations) < 2 { // There is nothing that could coincide.
+		o.Add(ever)
 		return
 	}
-	var steady float64
-	parts := make([][]Part, t.Keys)
+	gauges, partsOf := t.gauges(s)
+	d := t.divide(func(key int) []Part {
+		if !t.isCounted(key) {
+			return nil
+		}
+		return partsOf(key)
+	})
+	amounts, steady := make([]float64, len(gauges)), 0.0
 	change := func(key int, amount float64) {
-		if !t.Whole && !t.IsBursty(key) {
+		if d.add(amounts, int32(key), amount); !t.isCounted(key) {
 			steady += amount
-			return
-		}
-		if parts[key] == nil {
-			parts[key] = partsOf(key)
-		}
-		for _, p := range parts[key] {
-			gauges[p.Slot].amount += p.Share * amount
 		}
 	}
-	before, now := make([]bool, len(o.Utilisations)), make([]bool, len(o.Utilisations))
-	for range t.Slide(change) {
-		clear(now)
-		grown := false
-		for _, g := range watched {
-			if isOverloaded((g.amount + g.steady*steady) / g.capacity) {
-				now[g.consumer] = true
-				grown = grown || !before[g.consumer]
+
+	// A window adds nothing unless it has a consumer that the latest added one lacks. To look at all consumers in every window
+	// would be slow, so room follows the amount of the steady keys from which that can be so.
+	latest, room := make([]bool, len(ever)), -math.MaxFloat64
+	overloadedAt := func(i int, steady float64) bool {
+		return isOverloaded((amounts[i] + gauges[i].steady*steady) / gauges[i].capacity)
+	}
+	watch := func(i int) {
+		if g := &gauges[i]; ever[g.consumer] && !latest[g.consumer] && overloadedAt(i, room) {
+			room = max(0, ratio(g.capacity-amounts[i], g.steady))
+			if overloadedAt(i, 0) {
+				room = -math.MaxFloat64
 			}
 		}
-		if grown {
-			o.Add(now)
+	}
+	for _, rows := range t.Slide(change) {
+		for i := range rows {
+			d.each(rows[i].Key, watch)
 		}
-		before, now = now, before
+		if steady <= room {
+			continue
+		}
+		clear(latest)
+		for i, g := range gauges {
+			latest[g.consumer] = latest[g.consumer] || ever[g.consumer] && overloadedAt(i, steady)
+		}
+		if o.Add(latest); slices.Equal(latest, ever) {
+			return
+		}
+		room = math.MaxFloat64
+		for i := range gauges {
+			watch(i)
+		}
 	}
 }
 

@@ -93,7 +93,7 @@ func (t *Traffic) ratesIn(at Span, hashed *Routing) traffic.WorstWindow {
 	}
 	amounts := make([]float64, t.Keys)
 	for _, row := range t.Rows[at.from:at.to] {
-		amounts[row.Key] += t.amount(row)
+		amounts[row.Key] += t.amount(&row)
 	}
 	for _, k := range t.Top {
 		worst.Keys = append(worst.Keys, t.Scale*amounts[k.Key])

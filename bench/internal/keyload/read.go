@@ -120,8 +120,8 @@ func withRecordCounts(s *traffic.Traffic, recordBytes float64) (*keytable.Table,
 func (in *Input) dropPartialTimes(t *traffic.Traffic, o Options) KnownRate {
 	total, _ := t.Keys.Total()
 	untimed := total
-	for _, row := range t.Trace {
-		untimed -= row.Records
+	for i := range t.Trace {
+		untimed -= t.Trace[i].Records
 	}
 	if t.Trace == nil && t.Timeline != nil {
 		for _, records := range t.Timeline.Records {
@@ -139,7 +139,7 @@ func (in *Input) dropPartialTimes(t *traffic.Traffic, o Options) KnownRate {
 		f := finding.Finding{Code: finding.HiddenBursts, Count: untimed, Total: total}
 		// The average would hide a burst that the other records are known to have.
 		known := newSample(t, Options{Window: o.Window})
-		if len(known.bursts(known.Totals())) > 0 {
+		if len(known.surveyKeys().bursts) > 0 {
 			f.Severity = finding.Blocker
 		}
 		in.Gaps = []finding.Finding{f}
@@ -169,12 +169,12 @@ func newSample(t *traffic.Traffic, o Options) Sample {
 	}
 	durations, _ := finding.Find(t.Findings, finding.CountedDurations)
 	s.singles = durations.Count > 0 && s.Timed()
-	s.Rows.Sort()
+	s.useTrace()
 	if !s.Timed() {
 		// Without times, the whole input is one window. Its width does not matter, because it is scaled to the stated
 		// rate.
 		records, bytes := t.Keys.Total()
-		s.Rows = traffic.Trace{{Key: OtherKeys, Records: records, Bytes: bytes}}
+		s.Rows, s.memo = traffic.Trace{{Key: OtherKeys, Records: records, Bytes: bytes}}, nil
 		s.Width, s.part, s.allOthers = 1, 1, traffic.Row{Records: records, Bytes: bytes}
 		s.others = func(key int) traffic.Row {
 			return traffic.Row{Key: int32(key), Records: t.Keys.Records(key), Bytes: t.Keys.Bytes(key)}
@@ -192,10 +192,18 @@ func newSample(t *traffic.Traffic, o Options) Sample {
 	} else if s.Aggregated() {
 		s.Rows = slices.Clone(s.Rows) // They belong to the caller.
 		s.removeJitter()
+		s.useTrace()
 	}
 	// A window that is longer than the trace would count the missing time as idle, and understate the rate.
 	s.Width = min(s.WholeSteps(s.requested), s.Covered())
 	return s
+}
+
+// useTrace sorts the rows, and finds what is known about them already.
+func (s *Sample) useTrace() {
+	if s.Rows.Sort(); len(s.Rows) > 0 {
+		s.memo = memoOf(s.Rows)
+	}
 }
 
 // findRate sets the known rate, and the peak rate: the stated one, that of the traffic, or else the one that the times show. It

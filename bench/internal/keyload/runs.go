@@ -39,7 +39,7 @@ func (t *Traffic) fitsSimulator(speed float64) bool {
 	if length/min(1, speed) >= float64(LongestRun) {
 		return false
 	}
-	return slices.ContainsFunc(t.Rows, func(r traffic.Row) bool { return int(r.Key) != t.Null })
+	return slices.ContainsFunc(t.keysWithRows(), func(key int32) bool { return int(key) != t.Null })
 }
 
 // Replay returns the records of [Traffic.Replayable] traffic, sped up to its rates.

@@ -1,8 +1,6 @@
 package keyload
 
 import (
-	"cmp"
-	"iter"
 	"math"
 	"slices"
 	"sort"
@@ -18,9 +16,8 @@ import (
 	"github.com/keyspread/keyspread/partition/keytable"
 )
 
-// This file gives three kinds of input one form: a trace, a timeline of buckets, and counts without times. It also
-// slides a window over them. Fixed minutes would cut a burst in two, and could halve its rate. An "amount" is a number
-// of records or bytes, which windows.go later converts to a rate.
+// This file gives three kinds of input one form: a trace, a timeline of buckets, and counts without times. An "amount" is a
+// number of records or bytes, which windows.go later converts to a rate.
 
 // A Sample is counted traffic in time order. Input without timestamps has a single row of [OtherKeys].
 type Sample struct {
@@ -63,7 +60,13 @@ type Sample struct {
 	part      float64                   // fraction of OtherKeys that belongs to the sample
 	capped    bool                      // some bucket lists the maximum number of hot keys
 
-	weights []float64 // by key; nil unless the sample is [Sample.Weighted]
+	weights   []float64 // by key; nil unless the sample is [Sample.Weighted]
+	weightsID uint64    // their fingerprint
+
+	// memo is nil if no pass is worth remembering. Code that replaces Rows must replace it too, unless the new rows are a part of
+	// the old ones, which starts after so many skipped rows.
+	memo    *memo
+	skipped int
 
 	requested int64 // the window that was asked for, in ns
 
@@ -109,11 +112,13 @@ func (s Sample) MeanAmount() float64 {
 	if cuts {
 		period = int64(days)
 	}
+	rows := s.Rows
+	if cuts {
+		rows = rows[:s.firstFrom(rows[0].Time+period)]
+	}
 	var amount float64
-	for _, row := range s.Rows {
-		if !cuts || row.Time-s.Rows[0].Time < period {
-			amount += s.amount(row)
-		}
+	for i := range rows {
+		amount += s.amount(&rows[i])
 	}
 	return amount * float64(s.Width) / float64(period)
 }
@@ -167,14 +172,14 @@ func (s *Sample) divideOthers(byKey []traffic.Row) {
 		s.allOthers.Records += r.Records
 		s.allOthers.Bytes += r.Bytes
 	}
-	s.part, s.Sampled = 1, nil
+	s.part, s.Sampled, s.memo = 1, nil, new(memo)
 }
 
 // otherShares returns the share of the rows of OtherKeys that each of n groups of keys has.
 func (s Sample) otherShares(n int, groupOf func(key int) int) []float64 {
 	shares := make([]float64, n)
 	for key := 0; key < s.Keys && s.others != nil; key++ {
-		shares[groupOf(key)] += s.amount(s.others(key))
+		shares[groupOf(key)] += s.amount(new(s.others(key)))
 	}
 	floats.Scale(ratio(1, floats.Sum(shares)), shares)
 	return shares
@@ -191,17 +196,17 @@ func (s Sample) Only(keeps func(key int) bool) Sample {
 		}
 		kept := 0.0
 		for key := range s.Keys {
-			kept += s.amount(s.others(key))
+			kept += s.amount(new(s.others(key)))
 		}
-		s.part = ratio(kept, s.amount(s.allOthers))
+		s.part = ratio(kept, s.amount(&s.allOthers))
 	}
-	var rows traffic.Trace
+	rows := make(traffic.Trace, 0, len(s.Rows)) // Growing would take several times the memory of a large trace.
 	for _, r := range s.Rows {
-		if (r.Key == OtherKeys || keeps(int(r.Key))) && s.amount(r) > 0 {
+		if (r.Key == OtherKeys || keeps(int(r.Key))) && s.amount(&r) > 0 {
 			rows = append(rows, r)
 		}
 	}
-	s.Rows, s.Partial = rows, true
+	s.Rows, s.Partial, s.memo = rows, true, new(memo)
 	return s
 }
 
@@ -240,6 +245,11 @@ func (s Sample) hasOutliers() bool {
 // coarseness returns the step of the times in ns if they are far too coarse for a window, as dates are. That is the
 // case if most records share their time with others, and no record follows for ten windows. Otherwise it returns 0.
 func (s Sample) coarseness() int64 {
+	type question struct{ window int64 }
+	return ofRows(&s, question{s.requested}, 0, s.findCoarseness)
+}
+
+func (s *Sample) findCoarseness() int64 {
 	// With dates as times, a whole day's records seem to arrive in one instant. Their real peak could be anything from
 	// the day's mean upwards. A "pile" is the records that share one time. A single record before a long gap is no
 	// pile, because a quiet topic has those too.
@@ -257,7 +267,8 @@ func (s Sample) coarseness() int64 {
 		total += records
 		records = 0
 	}
-	for _, r := range s.Rows {
+	for i := range s.Rows {
+		r := &s.Rows[i]
 		if r.Records > 0 && r.Time != previous {
 			gap = r.Time - previous
 			previous = r.Time
@@ -288,7 +299,9 @@ func (s Sample) HiddenPeak() (_ finding.Finding, hidden bool) {
 
 // Aggregated reports whether some row is not exactly one record. Such rows have no arrival times to replay.
 func (s Sample) Aggregated() bool {
-	return s.Bucket > 0 || slices.ContainsFunc(s.Rows, func(r traffic.Row) bool { return r.Records != 1 })
+	return s.Bucket > 0 || ofRows(&s, "aggregated", 0, func() bool {
+		return slices.ContainsFunc(s.Rows, func(r traffic.Row) bool { return r.Records != 1 })
+	})
 }
 
 // removeJitter aligns counts that were collected at regular intervals, such as metrics scrapes. Otherwise a window of
@@ -357,12 +370,14 @@ func (s Sample) Timed() bool {
 }
 
 // Resolution returns the greatest common divisor of the times between rows, in ns.
-func (s Sample) Resolution() (step int64) {
+func (s Sample) Resolution() int64 { return ofRows(&s, "resolution", 0, s.findResolution) }
+
+func (s *Sample) findResolution() (step int64) {
 	// No input states its precision, but times in whole seconds differ only by multiples of a second. The inner loop is
 	// Euclid's algorithm.
 	step = s.Bucket
-	for _, r := range s.Rows {
-		divisor := r.Time - s.Rows[0].Time
+	for i := 1; i < len(s.Rows) && step != 1; i++ {
+		divisor := s.Rows[i].Time - s.Rows[i-1].Time
 		for rest := step; rest != 0; {
 			divisor, rest = rest, divisor%rest
 		}
@@ -377,11 +392,12 @@ func (s Sample) Length() int64 { return s.Rows[len(s.Rows)-1].Time - s.Rows[0].T
 
 // amount returns the records or bytes of a row. The row of OtherKeys counts only with the fraction of it that belongs
 // to this sample.
-func (s *Sample) amount(r traffic.Row) float64 {
-	if r.Key == OtherKeys {
-		return s.part * s.of(r.Records, r.Bytes)
+func (s *Sample) amount(r *traffic.Row) float64 {
+	factor := s.part
+	if r.Key != OtherKeys {
+		factor = s.Weight(int(r.Key))
 	}
-	return s.Weight(int(r.Key)) * s.of(r.Records, r.Bytes)
+	return factor * s.of(r.Records, r.Bytes)
 }
 
 // of returns the records or the bytes, whichever the amounts are.
@@ -393,7 +409,7 @@ func (s *Sample) of(records, bytes int64) float64 {
 }
 
 // load returns the amount of a row, and its variance if records arrive independently.
-func (s *Sample) load(r traffic.Row) Load {
+func (s *Sample) load(r *traffic.Row) Load {
 	x := s.amount(r)
 	// A count of n independent records has the variance n (Poisson). If each has the size x/n, their sum has the
 	// variance n × (x/n)² = x²/n.
@@ -411,105 +427,41 @@ func (s *Sample) load(r traffic.Row) Load {
 
 // Totals returns the amount of each key, and their sum.
 func (s Sample) Totals() (byKey []Load, sum Load) {
-	byKey = make([]Load, s.Keys)
+	const loadBytes = 24
+	all := ofAmounts(&s, "totals", loadBytes*s.Keys, s.findTotals)
+	if byKey = all[:s.Keys]; s.memo != nil {
+		byKey = slices.Clone(byKey)
+	}
+	return byKey, all[s.Keys]
+}
+
+// findTotals returns the amount of each key, followed by their sum.
+func (s *Sample) findTotals() []Load {
+	byKey := make([]Load, s.Keys, s.Keys+1)
+	var sum Load
 	others := 0.0
-	for _, r := range s.Rows {
+	for i := range s.Rows {
+		r := &s.Rows[i]
 		if r.Key == OtherKeys {
 			others += s.of(r.Records, r.Bytes)
 			continue
 		}
-		byKey[r.Key].add(s.load(r), 1)
-		sum.add(s.load(r), 1)
+		l := s.load(r)
+		byKey[r.Key].add(l, 1)
+		sum.add(l, 1)
 	}
 	fraction := ratio(others, s.of(s.allOthers.Records, s.allOthers.Bytes))
 	for key := 0; key < s.Keys && fraction > 0; key++ {
-		l := s.load(s.others(key))
+		l := s.load(new(s.others(key)))
 		byKey[key].add(l, fraction)
 		sum.add(l, fraction)
 	}
-	return byKey, sum
-}
-
-// A Span is a window of a sample: rows[from:to].
-type Span struct {
-	from, to int
-	Amount   float64 // records or bytes
-}
-
-// Slide moves a window over the sample, and stops at each distinct time. It calls change with the amount of each
-// row that enters, and with the negative amount of each row that leaves. It yields the window and its new rows.
-func (s Sample) Slide(change func(key int, amount float64)) iter.Seq2[Span, []traffic.Row] {
-	// An amount rises only when a row enters, so every peak is in a window that ends at some row. Each row enters and
-	// leaves once, so the time does not depend on the width. Rows with the same time enter together, because their
-	// order means nothing.
-	return func(yield func(Span, []traffic.Row) bool) {
-		var w Span
-		apply := func(r traffic.Row, sign float64) {
-			w.Amount += sign * s.amount(r)
-			change(int(r.Key), sign*s.amount(r))
-		}
-		for w.to < len(s.Rows) {
-			first, now := w.to, s.Rows[w.to].Time
-			for ; s.Rows[w.from].Time <= now-s.Width; w.from++ {
-				apply(s.Rows[w.from], -1)
-			}
-			for ; w.to < len(s.Rows) && s.Rows[w.to].Time == now; w.to++ {
-				apply(s.Rows[w.to], 1)
-			}
-			if !yield(w, s.Rows[first:w.to]) {
-				return
-			}
-		}
-	}
-}
-
-// peaksOf is the one exact pass over the rows. It returns the busiest window of each of n groups, such as consumers, with
-// the group's amount. partsOf divides a key among the groups, which it gives as slots. If further is not nil, it adds
-// what a group has in a window apart from the rows.
-func (s Sample) peaksOf(n int, partsOf func(key int) []Part, further func(group int, w Span) float64) []Span {
-	peaks, now := make([]Span, n), make([]float64, n)
-	parts := make([][]Part, s.Keys-OtherKeys) // by key, starting with OtherKeys
-	for w, rows := range s.Slide(func(key int, amount float64) {
-		if parts[key-OtherKeys] == nil {
-			parts[key-OtherKeys] = partsOf(key)
-		}
-		for _, p := range parts[key-OtherKeys] {
-			now[p.Slot] += p.Share * amount
-		}
-	}) {
-		for _, r := range rows { // Only a group that has just got a row can have a new peak.
-			for _, p := range parts[r.Key-OtherKeys] {
-				amount := now[p.Slot]
-				if further != nil {
-					amount += further(p.Slot, w)
-				}
-				if amount > peaks[p.Slot].Amount {
-					peaks[p.Slot] = Span{w.from, w.to, amount}
-				}
-			}
-		}
-	}
-	return peaks
-}
-
-// GroupPeaks returns the highest amount that each of n groups of keys has in any window.
-func (s Sample) GroupPeaks(n int, groupOf func(key int) int) (amounts []float64) {
-	whole := partsFrom(slices.Repeat([]float64{1}, n))
-	partsOf := func(key int) []Part {
-		if key == OtherKeys {
-			return partsFrom(s.otherShares(n, groupOf))
-		}
-		return whole[groupOf(key):][:1]
-	}
-	for _, peak := range s.peaksOf(n, partsOf, nil) {
-		amounts = append(amounts, peak.Amount)
-	}
-	return amounts
+	return append(byKey, sum)
 }
 
 // Rekeyed returns the sample with other rows, whose keys are below n. Those can stand for tenants or partitions.
 func (s Sample) Rekeyed(n int, rows traffic.Trace) Sample {
-	return Sample{Rows: rows, Keys: n, Null: -1, InBytes: s.InBytes, Width: s.Width}
+	return Sample{Rows: rows, Keys: n, Null: -1, InBytes: s.InBytes, Width: s.Width, memo: new(memo)}
 }
 
 // StartOf returns the time of the first record of a window.
@@ -521,83 +473,6 @@ func (s Sample) RecordedRate() float64 { return s.Peak() * s.unit / float64(s.Wi
 // RecordedInTime reports whether the traffic has real times. Generated traffic can also change over time, but its
 // second half is no evidence about its first, and its times are not dates.
 func (s Sample) RecordedInTime() bool { return s.Timed() && s.Origin == nil }
-
-// Peak returns the amount in the busiest window. The window slides, because fixed minutes could cut a burst in two.
-func (s Sample) Peak() (highest float64) {
-	for w := range s.Slide(func(int, float64) {}) {
-		highest = max(highest, w.Amount)
-	}
-	return highest
-}
-
-// burstDeviance is √(2×20), or six, standard deviations, so a million keys rarely have a false burst.
-const burstDeviance = 20
-
-// deviance returns the log-likelihood ratio of a Poisson count x against its expected value: ln P(x | mean x) − ln P(x
-// | mean expected). It is about z²/2 for a count that is z standard deviations too high. Unlike z, it also works for
-// small counts, where 3 records instead of 0.1 would be nine standard deviations.
-func deviance(x, expected float64) float64 { return x*math.Log(x/expected) - (x - expected) }
-
-// bursts finds the keys whose share of some window is significantly above their overall share. It returns each
-// one's busiest window, with the key's own amount.
-func (s Sample) bursts(totals []Load, sum Load) map[int]Span {
-	if !s.Timed() {
-		return nil
-	}
-	now, busiest, bursts := make([]float64, s.Keys), make([]Span, s.Keys), map[int]Span{}
-	for w, rows := range s.Slide(func(key int, amount float64) {
-		if key != OtherKeys {
-			now[key] += amount
-		}
-	}) {
-		for _, r := range rows {
-			if r.Key == OtherKeys {
-				continue
-			}
-			x, total := now[r.Key], totals[r.Key]
-			if x > busiest[r.Key].Amount {
-				busiest[r.Key] = Span{w.from, w.to, x}
-			}
-			// The key is expected to keep its overall share, so a rise of all traffic is no burst. The test is for
-			// counts, and a deviance in bytes is too high by the size of a record, which is variance/amount.
-			expected, recordSize := w.Amount*total.Rate/sum.Rate, total.Variance/total.Rate
-			if x > expected && deviance(x, expected) > burstDeviance*recordSize {
-				bursts[int(r.Key)] = Span{}
-			}
-		}
-	}
-	// The window that proves a burst need not be the key's busiest, which is known only now.
-	for key := range bursts {
-		bursts[key] = busiest[key]
-	}
-	return bursts
-}
-
-// busiestWindows divides the sample into periods of one window length. It returns the busiest window that ends in
-// each period, busiest first, and the window in which the keys without bursts are busiest.
-func (s Sample) busiestWindows(bursts map[int]Span) (busiest []Span, steady Span) {
-	// The busiest windows overall would be nearly the same one, each shifted by a record. One for each period gives
-	// different moments. The steady keys need a window of their own, because a burst can make another time the busiest.
-	period, now, highest := int64(-1), 0.0, -1.0
-	for w, rows := range s.Slide(func(key int, amount float64) {
-		if _, bursty := bursts[key]; !bursty {
-			now += amount
-		}
-	}) {
-		if now > highest {
-			highest = now
-			steady = w
-		}
-		if p := (rows[0].Time - s.Rows[0].Time) / s.Width; p != period {
-			period = p
-			busiest = append(busiest, w)
-		} else if last := &busiest[len(busiest)-1]; w.Amount > last.Amount {
-			*last = w
-		}
-	}
-	slices.SortStableFunc(busiest, func(a, b Span) int { return cmp.Compare(b.Amount, a.Amount) })
-	return busiest, steady
-}
 
 // Split divides the sample into n periods, which have windows of the same length. It returns nil if a period has no
 // duration or no load.
@@ -617,6 +492,7 @@ func (s Sample) Split(n int) []Sample {
 			boundary := min(max(s.Rows[0].Time+s.Length()/int64(n)*int64(i+1), earliest), latest)
 			end = sort.Search(len(rest), func(i int) bool { return rest[i].Time >= boundary })
 		}
+		parts[i].skipped += len(s.Rows) - len(rest)
 		parts[i].Rows, rest = rest[:end], rest[end:]
 		if !parts[i].Timed() || parts[i].Peak() == 0 {
 			return nil

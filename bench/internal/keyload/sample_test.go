@@ -66,10 +66,10 @@ func TestStrayTimesAreNotCovered(t *testing.T) {
 
 func TestVarianceOfARow(t *testing.T) {
 	s, row := Sample{InBytes: true}, traffic.Row{Records: 4, Bytes: 40}
-	assert.DeepEqual(t, s.load(row), Load{Rate: 40, Variance: 4 * 10 * 10}, rounding)
-	assert.DeepEqual(t, s.load(traffic.Row{Records: 1, Bytes: 7}), Load{Rate: 7, Variance: 49}, rounding)
+	assert.DeepEqual(t, s.load(&row), Load{Rate: 40, Variance: 4 * 10 * 10}, rounding)
+	assert.DeepEqual(t, s.load(&traffic.Row{Records: 1, Bytes: 7}), Load{Rate: 7, Variance: 49}, rounding)
 	s.Sampled = &keytable.Sampling{Extra: []keytable.Extra{{Records: 3, Bytes: 30}}}
-	assert.DeepEqual(t, s.load(row).Variance, float64(400+40*30), rounding)
+	assert.DeepEqual(t, s.load(&row).Variance, float64(400+40*30), rounding)
 }
 
 func TestPartOfATimeline(t *testing.T) {
@@ -139,12 +139,12 @@ func TestJitterIsRemovedOnlyFromRegularTimes(t *testing.T) {
 func TestBurstsMustBeSignificant(t *testing.T) {
 	for records, want := range map[float64]map[int]Span{103: {}, 104: {1: {1, 3, 104}}} {
 		s := sampleOf(time.Minute, [][3]float64{{0, 0, 1000}, {60, 0, 1000 - records}, {60, 1, records}}...)
-		assert.DeepEqual(t, s.bursts(s.Totals()), want, rounding, allFields)
+		assert.DeepEqual(t, s.surveyKeys().bursts, want, rounding, allFields)
 		s.InBytes = true
 		for i := range s.Rows {
 			s.Rows[i].Bytes = 50 * s.Rows[i].Records
 		}
-		assert.Equal(t, len(s.bursts(s.Totals())), len(want))
+		assert.Equal(t, len(s.surveyKeys().bursts), len(want))
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 // This file calculates the cost of changing from one routing to another: how many keys and records move to another partition
@@ -380,88 +379,4 @@ func drainTime(work, spare float64) float64 {
 		return math.Inf(1)
 	}
 	return work / spare
-}
-
-// Waiting is a backlog, as the number of unprocessed records for each key index and for each slot.
-type Waiting struct {
-	ByKey  map[int]float64
-	bySlot []float64
-}
-
-// queue replays rows of one record each through a first-in, first-out queue for each consumer, at speed times the recorded
-// speed. For each record it calls visit with the times at which the record is sent and finished, in seconds since the first
-// row.
-//
-// Source: Lindley's recursion, with constant processing times. Random processing times would hardly change a backlog that is
-// large enough to matter.
-func (t *Traffic) queue(s Setup, rows traffic.Trace, speed float64, visit func(key, slot int, sent, done float64)) {
-	var unkeyed []int
-	for _, p := range partsFrom(s.Unkeyed) {
-		unkeyed = append(unkeyed, p.Slot)
-	}
-	consumers := make([]float64, s.consumers()) // when each consumer will have finished its records, in seconds
-	threads := map[[2]int]float64{}             // the same for the thread of each key and slot
-	for i, row := range rows {
-		key, slots := int(row.Key), unkeyed
-		keyed := !s.Keyless && t.Hashed(key)
-		if keyed {
-			slots = s.SlotsOf(key)
-		}
-		slot, size := slots[i%len(slots)], t.amount(row)*t.unit
-		sent := float64(row.Time-rows[0].Time) / 1e9 / speed
-		free := &consumers[s.Owners[slot]]
-		*free = max(*free, sent) + size/s.capacity()
-		done := *free
-		if at := [2]int{key, slot}; keyed && s.limitsKeys() {
-			threads[at] = max(threads[at], sent) + size/s.Rate
-			done = max(done, threads[at])
-		}
-		visit(key, slot, sent, done)
-	}
-}
-
-// LateShare returns the share of the records of a replay whose latency exceeds the given seconds. It models each consumer as a
-// first-in, first-out queue, without the delays of the Kafka clients. replay.Speed must be set.
-func (t *Traffic) LateShare(s Setup, replay *traffic.Traffic, seconds float64) float64 {
-	late := 0.0
-	t.queue(s, replay.Trace, replay.Speed, func(_, _ int, sent, done float64) {
-		if done-sent > seconds {
-			late++
-		}
-	})
-	return late / float64(len(replay.Trace))
-}
-
-// Backlog replays the trace, and returns the records that are waiting at its worst moment, which is when the record with the
-// highest latency is sent. The traffic must be [Traffic.Replayable].
-func (t *Traffic) Backlog(s Setup) Waiting {
-	var moment, longest float64
-	t.queue(s, t.Rows, t.Speed(), func(_, _ int, sent, done float64) {
-		if done-sent > longest {
-			moment, longest = sent, done-sent
-		}
-	})
-	waiting := Waiting{ByKey: map[int]float64{}, bySlot: make([]float64, len(s.Owners))}
-	t.queue(s, t.Rows, t.Speed(), func(key, slot int, sent, done float64) {
-		if sent <= moment && done > moment {
-			waiting.ByKey[key]++
-			waiting.bySlot[slot]++
-		}
-	})
-	return waiting
-}
-
-// Replayed is like [Traffic.Switch], but the change happens at the worst moment of a replay, whose backlog w comes from
-// [Traffic.Backlog]. moves reports whether a key moves.
-func (t *Traffic) Replayed(c Change, w Waiting, moves func(key int) bool) Cost {
-	perHour := t.Switch(c).PerHour
-	c.Lag = w.bySlot
-	cost := t.Switch(c)
-	cost.Backlog, cost.PerHour, cost.Overtaken = metrics.HighestLag, perHour, 0
-	for key, records := range w.ByKey { // The counts are whole numbers, so their sum does not depend on the map's order.
-		if t.Hashed(key) && moves(key) {
-			cost.Overtaken += records
-		}
-	}
-	return cost
 }

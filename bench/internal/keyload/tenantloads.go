@@ -105,7 +105,7 @@ func largestSpans(spans []Span) (largest []Span) {
 // keySpans returns the busiest window of each key of a trace.
 func (s Sample) keySpans() []Span {
 	whole := partsFrom(slices.Repeat([]float64{1}, s.Keys))
-	return s.peaksOf(s.Keys, func(key int) []Part { return whole[key:][:1] }, nil)
+	return s.peaksOf(s.Keys, func(key int) []Part { return whole[key:][:1] }, baseLoad{})
 }
 
 // overlappingSpans returns windows that together have every row.
@@ -116,7 +116,7 @@ func (s Sample) overlappingSpans() (spans []Span) {
 	)
 	step := s.Width / int64(max(2, min(mostOverlaps, countedRows/len(s.Rows))))
 	stepOf := func(row int) int64 { return (s.Rows[row].Time - s.Rows[0].Time) / max(1, step) }
-	for at := range s.Slide(func(int, float64) {}) {
+	for at := range s.Slide(nil) {
 		if at.to == len(s.Rows) || stepOf(at.to) > stepOf(at.to-1) {
 			spans = append(spans, at)
 		}
@@ -273,7 +273,7 @@ func (c counter) period(rates map[path]float64) (p period, paths []path) {
 func (c counter) countRows(at Span) period {
 	t, rates := c.traffic, map[path]float64{}
 	for _, row := range t.Rows[at.from:at.to] {
-		if rate := t.Scale * t.amount(row); c.inRows {
+		if rate := t.Scale * t.amount(&row); c.inRows {
 			c.add(rates, int(row.Key), int(row.Tenant), rate, true)
 		} else {
 			c.addKey(rates, int(row.Key), rate, true)
@@ -284,7 +284,7 @@ func (c counter) countRows(at Span) period {
 		rates := make([]float64, len(keys))
 		for _, row := range t.Rows[at.from:at.to] {
 			if i := slices.Index(keys, int(row.Key)); i >= 0 {
-				rates[i] += t.Scale * t.amount(row)
+				rates[i] += t.Scale * t.amount(&row)
 			}
 		}
 		return rates

@@ -79,12 +79,12 @@ func (n *Tenants) findPeakSpans() []Span {
 	}
 	t, from := n.traffic, 0
 	peaks, now := make([]Span, len(n.Names)), make([]float64, len(n.Names))
-	for w, rows := range t.Slide(func(int, float64) {}) { // That function would get only the keys.
+	for w, rows := range t.Slide(nil) {
 		for ; from < w.from; from++ {
-			now[t.Rows[from].Tenant] -= t.amount(t.Rows[from])
+			now[t.Rows[from].Tenant] -= t.amount(&t.Rows[from])
 		}
 		for _, row := range rows {
-			now[row.Tenant] += t.amount(row)
+			now[row.Tenant] += t.amount(&row)
 			if now[row.Tenant] > peaks[row.Tenant].Amount {
 				peaks[row.Tenant] = Span{w.from, w.to, now[row.Tenant]}
 			}

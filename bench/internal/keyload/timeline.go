@@ -312,10 +312,10 @@ func (w *sweep) moveTo(now int64) {
 		}
 	}
 	for ; w.to < len(t.Rows) && t.Rows[w.to].Time <= now; w.to++ {
-		add(int(t.Rows[w.to].Key), t.amount(t.Rows[w.to]))
+		add(int(t.Rows[w.to].Key), t.amount(&t.Rows[w.to]))
 	}
 	for ; w.from < w.to && t.Rows[w.from].Time <= now-t.Width; w.from++ {
-		add(int(t.Rows[w.from].Key), -t.amount(t.Rows[w.from]))
+		add(int(t.Rows[w.from].Key), -t.amount(&t.Rows[w.from]))
 	}
 }
 

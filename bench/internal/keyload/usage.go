@@ -184,7 +184,7 @@ func (t *Traffic) usagesAt(s Setup, peaks []Span, hot []int, parts [][]Part) []U
 		}
 		for j, p := range parts[i] {
 			if at := peaks[p.Slot]; at.Amount > 0 && t.Rows[at.from].Time <= row.Time && row.Time <= t.Rows[at.to-1].Time {
-				amounts[i][j] += t.amount(row)
+				amounts[i][j] += t.amount(&row)
 			}
 		}
 	}

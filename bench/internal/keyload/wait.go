@@ -47,27 +47,27 @@ func (t *Traffic) Waits(s Setup, limit float64) *Waits {
 type fluid struct {
 	*Traffic
 	gauges    []gauge
-	consumers int                  // the first gauges
-	partsOf   func(key int) []Part // nil for a key that has only its mean share
-	step      int64                // in ns
+	consumers int      // the first gauges
+	division  division // among the gauges
+	counted   []bool   // by key - OtherKeys; any other key has only its mean share
+	step      int64    // in ns
 }
 
 func (t *Traffic) newFluid(s Setup) *fluid {
 	const stepsPerWindow = 60 // A wait can be one step too short. More steps take more time.
 	gauges, partsOf := t.gauges(s)
-	parts := make([][]Part, t.Keys)
-	return &fluid{
+	f := &fluid{
 		Traffic: t, gauges: gauges, consumers: s.consumers(), step: t.WholeSteps(max(1, t.Width/stepsPerWindow)),
-		partsOf: func(key int) []Part {
-			if s.SlotsOf == nil || !t.Whole && !t.IsBursty(key) { // As in ownerPeaks.
-				return nil
-			}
-			if parts[key] == nil {
-				parts[key] = partsOf(key)
-			}
-			return parts[key]
-		},
+		counted: make([]bool, t.Keys-OtherKeys),
 	}
+	f.division = t.divide(func(key int) (parts []Part) {
+		if s.SlotsOf != nil && t.isCounted(key) { // As in ownerPeaks.
+			parts = partsOf(key)
+		}
+		f.counted[key-OtherKeys] = parts != nil
+		return parts
+	})
+	return f
 }
 
 // burstsEnd reports whether the work above a limit ever falls by as much as is left of that work at the end. For example, a
@@ -126,13 +126,11 @@ func (f *fluid) run(speed float64, visit func(queueStep)) (backlogs []float64) {
 	for row, previous := 0, int64(-1); row < len(f.Rows); {
 		now, steady := stepOf(row), 0.0
 		clear(amounts)
-		for ; row < len(f.Rows) && stepOf(row) == now; row++ {
-			amount, parts := f.amount(f.Rows[row]), f.partsOf(int(f.Rows[row].Key))
-			if parts == nil {
-				steady += amount
-			}
-			for _, p := range parts {
-				amounts[p.Slot] += p.Share * amount
+		for start := f.Rows[0].Time + now*f.step; row < len(f.Rows) && f.Rows[row].Time-start < f.step; row++ {
+			if r := &f.Rows[row]; f.counted[r.Key-OtherKeys] {
+				f.division.add(amounts, r.Key, f.amount(r))
+			} else {
+				steady += f.amount(r)
 			}
 		}
 		idleSteps := float64(now - previous - 1)

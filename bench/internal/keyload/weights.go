@@ -12,15 +12,19 @@ import (
 
 // Weighted returns the sample in which the load of each key is multiplied by its weight. The sample must have none yet.
 func (s Sample) Weighted(weights []float64) Sample {
-	s.weights = weights
+	s.setWeights(weights)
 	if s.others != nil {
 		var weighted float64
 		for key := range s.Keys {
-			weighted += s.amount(s.others(key))
+			weighted += s.amount(new(s.others(key)))
 		}
 		s.part = ratio(weighted, s.of(s.allOthers.Records, s.allOthers.Bytes))
 	}
 	return s
+}
+
+func (s *Sample) setWeights(weights []float64) {
+	s.weights, s.weightsID = weights, fingerprint(weights)
 }
 
 // Weight returns the factor by which the load of a key exceeds that of its rows.
@@ -167,11 +171,11 @@ func (t Traffic) WithKeyTimes(key int, factor float64) *Traffic {
 	copy(weights, t.weights)
 	weights[key] *= factor
 	counted, bursts := t.countedTop, t.burstRows
-	t.weights = weights
+	t.setWeights(weights)
 	t.countedTop = sync.OnceValue(func() []TopKey { return growTop(counted()) })
 	t.burstRows = sync.OnceValue(func() *burstRows {
 		b := *bursts()
-		b.weights = weights
+		b.setWeights(weights)
 		return &b
 	})
 	return &t

@@ -152,7 +152,7 @@ func New(s Sample, scale, limit float64) *Traffic {
 // chooseWindows separates the bursty keys from the steady ones, and then sets t.Mean, t.Windows and t.Top.
 func (t *Traffic) chooseWindows() {
 	t.Steady, t.Sum = t.Totals()
-	bursts := t.bursts(t.Steady, t.Sum)
+	bursts := t.surveyKeys().bursts
 	t.Bursty = len(bursts) > 0
 	perWindow := Load{Rate: t.Scale * float64(t.Width) / float64(t.Duration())}
 	t.Mean = &Window{Sum: t.Sum.times(perWindow), Steady: perWindow}
@@ -271,10 +271,10 @@ func (t *Traffic) newWindow(at Span) *Window {
 	for _, r := range t.Rows[at.from:at.to] {
 		if t.IsBursty(int(r.Key)) {
 			sum := amounts[int(r.Key)]
-			sum.add(t.load(r), 1)
+			sum.add(t.load(&r), 1)
 			amounts[int(r.Key)] = sum
 		} else {
-			fraction += t.amount(r)
+			fraction += t.amount(&r)
 		}
 	}
 	// Convert the amount of the steady keys in this window to a fraction of their amount in the whole sample.
@@ -406,6 +406,15 @@ func (t *Traffic) KeysAbove(rate float64) int {
 
 // IsBursty reports whether a key is bursty, and so has its own rate in each window. The key must have records.
 func (t *Traffic) IsBursty(key int) bool { return key != OtherKeys && t.Steady[key].Rate == 0 }
+
+// burstyKeys returns [Traffic.IsBursty] at the index key - OtherKeys, which suits the cache in a pass over the rows.
+func (t *Traffic) burstyKeys() []bool {
+	bursty := make([]bool, t.Keys-OtherKeys)
+	for key := range t.Keys {
+		bursty[key-OtherKeys] = t.IsBursty(key)
+	}
+	return bursty
+}
 
 // Rates returns the rate of a key in each of t.Windows.
 func (t *Traffic) Rates(key int) []float64 {

@@ -49,12 +49,11 @@ func (t *Traffic) ownerPeaks(r *Routing, owners []int) []Span {
 	}
 	n, partsOf := slices.Max(owners)+1, t.ownerParts(r, owners)
 	if t.Whole {
-		return t.peaksOf(n, partsOf, nil)
+		return t.peaksOf(n, partsOf, baseLoad{})
 	}
 
 	b := t.burstRows()
-	steady := t.steadyShares(r, owners)
-	peaks := b.peaksOf(n, partsOf, func(owner int, w Span) float64 { return steady[owner] * b.whole[w.to-1].Amount })
+	peaks := b.peaksOf(n, partsOf, baseLoad{b.whole, t.steadyShares(r, owners)})
 	for owner, peak := range peaks {
 		if peak.Amount > 0 {
 			peaks[owner] = b.whole[peak.to-1]
@@ -95,15 +94,16 @@ type burstRows struct {
 
 func (t *Traffic) newBurstRows() *burstRows {
 	b, steady := &burstRows{Sample: t.Sample}, 0.0
-	b.Rows = nil
+	b.Rows, b.memo = nil, new(memo)
+	bursty := t.burstyKeys()
 	for w, rows := range t.Slide(func(key int, amount float64) {
-		if !t.IsBursty(key) {
+		if !bursty[key-OtherKeys] {
 			steady += amount
 		}
 	}) {
-		for _, r := range rows {
-			if t.IsBursty(int(r.Key)) {
-				b.Rows = append(b.Rows, r)
+		for i := range rows {
+			if bursty[rows[i].Key-OtherKeys] {
+				b.Rows = append(b.Rows, rows[i])
 				b.whole = append(b.whole, Span{w.from, w.to, steady})
 			}
 		}
@@ -113,7 +113,7 @@ func (t *Traffic) newBurstRows() *burstRows {
 
 // countTop is like Traffic.Top with the highest count of each key, whether or not that is a burst.
 func (t *Traffic) countTop() []TopKey {
-	peaks := t.GroupPeaks(t.Keys, func(key int) int { return key })
+	peaks := t.surveyKeys().peaks
 	return t.largest(func(key int) float64 { return t.Scale * peaks[key] })
 }
 
@@ -212,35 +212,14 @@ func (t *Traffic) HighestWindow(score func(*Window) float64) *Window {
 	return t.Windows[floats.MaxIdx(scores)]
 }
 
-// SlotBursts returns the slots whose share of some window is significantly above their overall share, each with its busiest
-// window. It returns none for a timeline, which has times only for its hot keys.
-func (t *Traffic) SlotBursts(r *Routing) map[int]Span {
-	if t.others != nil {
-		return nil
-	}
-	// Each slot becomes a key, so that the test for the bursts of keys applies. One more key stands for the records
-	// that are salted or have no key.
-	n := len(r.Unkeyed)
-	s := t.Rekeyed(n+1, slices.Clone(t.Rows))
-	for i, row := range s.Rows {
-		s.Rows[i].Key = int32(n)
-		if key := int(row.Key); t.Hashed(key) && len(r.SlotsOf(key)) == 1 {
-			s.Rows[i].Key = int32(r.SlotsOf(key)[0])
-		}
-	}
-	bursts := s.bursts(s.Totals())
-	delete(bursts, n)
-	return bursts
-}
-
 // Count returns the amount that each slot gets from the rows of a window. The traffic must be a trace.
 func (t *Traffic) Count(r *Routing, at Span) []float64 {
 	amounts := make([]float64, len(r.Unkeyed))
 	for _, row := range t.Rows[at.from:at.to] {
 		if key := int(row.Key); t.Hashed(key) {
-			Divide(amounts, r.SlotsOf(key), t.amount(row))
+			Divide(amounts, r.SlotsOf(key), t.amount(&row))
 		} else {
-			floats.AddScaled(amounts, t.amount(row), r.Unkeyed)
+			floats.AddScaled(amounts, t.amount(&row), r.Unkeyed)
 		}
 	}
 	return amounts
