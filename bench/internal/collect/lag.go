@@ -3,7 +3,6 @@ package collect
 import (
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/internal/minheap"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -21,7 +20,7 @@ type Lag struct {
 	peak      int64 // largest lag of a slot since the last sample
 	max       LagPeak
 
-	unordered *unorderedLag // nil if slots are processed in FIFO order
+	unordered []unorderedLag // by slot; nil if slots are processed in FIFO order
 }
 
 // A LagSample is the lag at one point in time.
@@ -151,12 +150,15 @@ func (l *Lag) arrive(times []int64, slots []int32, done []int64) {
 		s.arrived++
 		end := done[i]
 		if l.unordered != nil {
-			if l.unordered.arrive(slot, times[i], end) > l.peak {
+			u := &l.unordered[slot]
+			u.advance(times[i])
+			if u.waiting++; u.waiting > l.peak {
 				l.raisePeak(slot, times[i])
 			}
 			if end == unknown {
 				continue
 			}
+			u.schedule(end, l.horizon)
 		} else {
 			if s.exceeds(l.peak, times[i]) {
 				l.raisePeak(slot, times[i])
@@ -201,7 +203,7 @@ func (l *Lag) Resolve(b *routers.Batch, slots []int32, _, done []int64) {
 			continue
 		}
 		if l.unordered != nil {
-			l.unordered.schedule(slot, done[i])
+			l.unordered[slot].schedule(done[i], l.horizon)
 		} else {
 			if done[i] <= l.horizon {
 				if len(s.done) == cap(s.done) {
@@ -220,6 +222,9 @@ func (l *Lag) Resolve(b *routers.Batch, slots []int32, _, done []int64) {
 
 // Finish implements engine.Observer.
 func (l *Lag) Finish() {
+	for i := range l.unordered {
+		slices.Sort(l.unordered[i].late)
+	}
 	for l.next <= l.end {
 		l.sample()
 	}
@@ -242,9 +247,6 @@ func (l *Lag) Finish() {
 func (l *Lag) sample() {
 	now := l.next
 	sample := LagSample{Time: now, Peak: l.peak}
-	if l.unordered != nil {
-		l.unordered.advance(now)
-	}
 	for i := range l.slots {
 		s := &l.slots[i]
 		for s.front < len(s.heads) && s.heads[s.front].done <= now {
@@ -256,7 +258,7 @@ func (l *Lag) sample() {
 			lag = s.arrived - s.heads[s.front].position
 		}
 		if l.unordered != nil {
-			lag = l.unordered.waiting[i]
+			lag = l.unordered[i].lagAt(now)
 		}
 		sample.Total += lag
 		sample.Worst = max(sample.Worst, lag)
@@ -300,45 +302,4 @@ func (l *Lag) Episodes(above int64) (s LagEpisodes) {
 		}
 	}
 	return s // The last sample has no lag, so every episode has ended.
-}
-
-// unorderedLag tracks every pending record, for slots that are not processed in FIFO order.
-type unorderedLag struct {
-	waiting []int64                  // lag by slot
-	pending minheap.Heap[completion] // unprocessed records with a known time
-}
-
-// A completion is the time at which a record on a slot is done.
-type completion struct {
-	done int64
-	slot int32
-}
-
-// Unordered allows records to complete out of arrival order, as under fair queuing, and returns l.
-func (l *Lag) Unordered() *Lag {
-	l.unordered = &unorderedLag{waiting: make([]int64, len(l.slots))}
-	l.unordered.pending.Less = func(a, b *completion) bool { return a.done < b.done }
-	return l
-}
-
-// arrive adds a record and returns the lag of its slot.
-func (u *unorderedLag) arrive(slot int32, time, done int64) int64 {
-	u.advance(time)
-	u.waiting[slot]++
-	if done != unknown {
-		u.schedule(slot, done)
-	}
-	return u.waiting[slot]
-}
-
-// schedule stores the completion time of a record that has arrived.
-func (u *unorderedLag) schedule(slot int32, done int64) {
-	u.pending.Push(completion{done, slot})
-}
-
-// advance drops the records completed by now.
-func (u *unorderedLag) advance(now int64) {
-	for u.pending.Len() > 0 && u.pending.Items[0].done <= now {
-		u.waiting[u.pending.Pop().slot]--
-	}
 }

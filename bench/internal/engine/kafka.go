@@ -69,10 +69,9 @@ type kafkaModel struct {
 
 	risks minheap.Heap[evictionRisk] // scratch space for skipIdleTicks
 
-	laneWork  map[lane]int64 // processing time of first deliveries; only with Concurrency
-	stalled   int            // evictions since the last commit that advanced an offset
-	reordered bool           // a worker pool has taken records out of arrival order
-	steps     int64          // visits to members and commits, by which tests judge the cost of a run without a clock
+	stalled   int   // evictions since the last commit that advanced an offset
+	reordered bool  // a worker pool has taken records out of arrival order
+	steps     int64 // visits to members and commits, by which tests judge the cost of a run without a clock
 	stats     KafkaStats
 }
 
@@ -122,7 +121,6 @@ func newKafkaModel(s *Sim) (*kafkaModel, error) {
 	k := &kafkaModel{Kafka: *c.Kafka, sim: s, logs: make([]partitionLog, s.layout.Slots())}
 	k.request.due = -1
 	k.risks.Less = func(a, b *evictionRisk) bool { return a.from < b.from }
-	k.laneWork = map[lane]int64{}
 	// The seed is the Timing and not Config.Seed, so that the same traffic can be run with different luck in the
 	// clients.
 	k.random = rand.New(rand.NewPCG(uint64(k.Timing), 0))
@@ -393,7 +391,6 @@ func (k *kafkaModel) finish() {
 		k.run(k.nextTick)
 	}
 	k.findFetchBound()
-	k.findBusiestLane()
 	if k.sim.err == nil {
 		k.now = Unknown // Every completion is now final.
 		k.report(len(k.fresh.slots))

@@ -1,6 +1,10 @@
 package engine
 
-import "sort"
+import (
+	"sort"
+
+	"github.com/kamstrup/intmap"
+)
 
 // A partitionLog holds a partition's records from the committed offset on, and the state of its
 // consumer. The offsets satisfy committed ≤ position ≤ fetched ≤ end ≤ next.
@@ -22,6 +26,8 @@ type partitionLog struct {
 	request    int64 // number of the latest produce request with records for the partition
 	batchBytes int64 // size of those records
 	idleAt     int64 // when the previous owner's threads are done with the partition
+
+	keyWork *intmap.Map[int32, int64] // see addLaneWork; nil without Concurrency
 
 	pool  *workerPool     // nil if the polling thread processes the records
 	share *sharePartition // nil in a consumer group

@@ -6,6 +6,8 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/kamstrup/intmap"
+
 	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition/routers"
@@ -220,17 +222,30 @@ type arrivals struct {
 // A serverMeter counts the arrivals of each second for the meters of a server and its lanes.
 type serverMeter struct {
 	peakMeter
-	end       int64                 // end of the current second, in ns
-	open      tally                 // arrivals in the current second
-	openLanes map[lane]tally        // the same by lane; nil with one thread
-	lanes     map[lane]*peakMeter   // only those that have been busier than the server
-	sparse    map[lane][]laneSecond // such lanes while they have no meter; see addSparse
-	ofLanes   slidingWindow         // the highest utilisation and the overloads of all lanes, once they are closed
+	end       int64                         // end of the current second, in ns
+	open      tally                         // arrivals in the current second
+	openLanes []openLane                    // the same by lane
+	openIndex *intmap.Map[lane, int32]      // in openLanes; nil with one thread
+	lanes     *intmap.Map[lane, *laneMeter] // only those that have been busier than the server
+	ofLanes   slidingWindow                 // the highest utilisation and the overloads of all lanes, once they are closed
 
 	hot       hotWindow
 	busiest   keyload.Usage   // of the server and all of its lanes
 	busiestAt int64           // the end of that window, in ns
 	steps     []keyload.Usage // like busiest for each of Config.StepEnds
+}
+
+type openLane struct {
+	lane lane
+	tally
+}
+
+// A laneMeter has the seconds of a lane until those are enough for a peak, and from then on a meter.
+//
+// In slow traffic, every key is busier than its server for a second. Their meters would take most of the memory of a run.
+type laneMeter struct {
+	sparse []laneSecond
+	meter  *peakMeter
 }
 
 type laneSecond struct {
@@ -254,9 +269,8 @@ func (s *Sim) addMeters() {
 		}
 		// A key uses only one of several threads, so it can overload that thread while the server has room.
 		if m.threads > 1 && !s.kafka.NullKeys {
-			m.openLanes = map[lane]tally{}
-			m.lanes = map[lane]*peakMeter{}
-			m.sparse = map[lane][]laneSecond{}
+			m.openIndex = intmap.New[lane, int32](0)
+			m.lanes = intmap.New[lane, *laneMeter](0)
 		}
 	}
 }
@@ -292,9 +306,13 @@ func (s *Sim) meter(b *routers.Batch, slots []int32) {
 		if hotRanks != nil {
 			m.hot.open[hotRanks.of(b.Key[i])] += size
 		}
-		if m.openLanes != nil && b.Key[i] >= 0 {
-			l := lane{slot: slots[i], key: b.Key[i]}
-			m.openLanes[l] = m.openLanes[l].plus(record)
+		if m.openIndex != nil && b.Key[i] >= 0 {
+			l := laneOf(slots[i], b.Key[i])
+			if at, isNew := m.openIndex.PutIfNotExists(l, int32(len(m.openLanes))); isNew {
+				m.openLanes = append(m.openLanes, openLane{l, record})
+			} else {
+				m.openLanes[at].tally = m.openLanes[at].plus(record)
+			}
 		}
 	}
 }
@@ -308,35 +326,42 @@ func (s *Sim) closeSecond(m *serverMeter) {
 	m.hot.drop(m.end - s.config.WindowLength())
 	m.hot.closeSecond(m.end, m.end > s.config.MeteredFrom())
 	s.addSecond(&m.peakMeter, m.end, m.open)
-	for l, arrivals := range m.openLanes {
+	for _, open := range m.openLanes {
 		// A meter for every lane would take too much memory, and only a lane that is busier than its server matters.
-		if meter := m.lanes[l]; meter != nil {
-			s.addSecond(meter, m.end, arrivals)
-		} else if m.sparse[l] != nil || arrivals.sum > m.open.sum/m.threads {
-			s.addSparse(m, l, arrivals)
+		l, watched := m.lanes.Get(open.lane)
+		if !watched && open.sum > m.open.sum/m.threads {
+			l = new(laneMeter)
+			m.lanes.Put(open.lane, l)
+		}
+		if l != nil {
+			s.addToLane(m, l, open)
 		}
 	}
-	m.open = tally{}
-	clear(m.openLanes)
+	if m.open = (tally{}); len(m.openLanes) > 0 {
+		m.openLanes = m.openLanes[:0]
+		m.openIndex.Clear()
+	}
 }
 
-// addSparse notes the current second of a lane, and gives that lane a meter once it has enough records for a peak.
-//
-// In slow traffic, every key is busier than its server for a second. Their meters would take most of the memory of a run.
-func (s *Sim) addSparse(m *serverMeter, l lane, t tally) {
-	seconds, records := append(m.sparse[l], laneSecond{m.end, t}), 0.0
-	for _, each := range seconds { // No window has more effective records than its seconds have together; see considerPeak.
+// addToLane adds the current second of a lane, and gives that lane a meter once it has enough records for a peak.
+func (s *Sim) addToLane(m *serverMeter, l *laneMeter, open openLane) {
+	if l.meter != nil {
+		s.addSecond(l.meter, m.end, open.tally)
+		return
+	}
+	l.sparse = append(l.sparse, laneSecond{m.end, open.tally})
+	var records float64
+	for _, each := range l.sparse { // No window has more effective records than its seconds have together; see considerPeak.
 		records += each.sum * each.sum / max(1, each.squares)
 	}
 	if records <= noiseMargin*noiseMargin {
-		m.sparse[l] = seconds
 		return
 	}
-	delete(m.sparse, l)
-	m.lanes[l] = &peakMeter{server: m.server, threads: 1, isLane: true, key: l.key}
-	for _, each := range seconds {
-		s.addSecond(m.lanes[l], each.end, each.tally)
+	l.meter = &peakMeter{server: m.server, threads: 1, isLane: true, key: open.lane.key()}
+	for _, each := range l.sparse {
+		s.addSecond(l.meter, each.end, each.tally)
 	}
+	l.sparse = nil
 }
 
 // addSecond adds the arrivals of the second before end.
@@ -453,15 +478,12 @@ func (s *Sim) closeMeter(server int) {
 	m := &s.meters[server]
 	s.closeSecond(m)
 	s.closeWindows(&m.peakMeter)
-	for _, meter := range m.lanes {
-		s.closeLane(meter)
-	}
-	for l, seconds := range m.sparse {
-		meter := peakMeter{server: server, threads: 1, isLane: true, key: l.key}
-		for _, each := range seconds {
-			s.slide(&meter, arrivals{each.end, each.sum})
+	for id, l := range m.lanes.All() {
+		meter := cmp.Or(l.meter, &peakMeter{server: server, threads: 1, isLane: true, key: id.key()})
+		for _, each := range l.sparse {
+			s.slide(meter, arrivals{each.end, each.sum})
 		}
-		s.closeLane(&meter)
+		s.closeLane(meter)
 	}
 }
 

@@ -3,6 +3,8 @@ package engine
 import (
 	"math"
 
+	"github.com/kamstrup/intmap"
+
 	"github.com/keyspread/keyspread/bench/internal/minheap"
 )
 
@@ -16,7 +18,7 @@ type workerPool struct {
 	server  *server
 	threads int
 	queue   taskQueue
-	running minheap.Heap[runningTask]
+	running minheap.Keyed[lane] // by the time of completion
 
 	now        int64 // the threads have been simulated up to this time, in ns
 	nextStart  int64 // no waiting task starts before this time
@@ -39,20 +41,22 @@ type task struct {
 
 // A lane is the records of one key on one partition. They run in order, so they use at most one thread. A key that is
 // spread over several partitions has a lane on each, even if one member reads them all.
-type lane struct{ slot, key int32 }
+type lane uint64
 
-func (t task) lane() lane { return lane{slot: t.log.slot, key: t.key} }
-
-type runningTask struct {
-	task
-	done int64
+// laneOf has both numbers in the low half, because a small intmap hashes only that. Any odd factor above the usual slots will do.
+func laneOf(slot, key int32) lane {
+	return lane(uint32(key))<<32 | lane(40503*uint32(key)+uint32(slot))
 }
+
+func (l lane) key() int32 { return int32(l >> 32) }
+
+func (t task) lane() lane { return laneOf(t.log.slot, t.key) }
 
 // A taskQueue decides which waiting record a free thread takes.
 type taskQueue interface {
 	push(now int64, t task)
 	pop(now int64) (task, bool)
-	finish(now int64, t task)
+	finish(now int64, l lane)
 	nextAdmission() int64 // when a throttled record becomes available, or math.MaxInt64
 }
 
@@ -61,12 +65,8 @@ type taskQueue interface {
 // quota.
 func (k *kafkaModel) newPool(m *member, server int32) *workerPool {
 	pool := &workerPool{member: m, server: &k.sim.servers[server], threads: max(1, k.Concurrency)}
-	// Ties go to the older task, so that results do not depend on the layout of the heap.
-	pool.running.Less = func(a, b *runningTask) bool { return a.done < b.done || a.done == b.done && a.number < b.number }
 	if k.Concurrency > 0 {
-		q := &keyQueue{waiting: map[lane][]task{}}
-		q.ready.Less = func(a, b *task) bool { return a.number < b.number }
-		pool.queue = q
+		pool.queue = newKeyQueue()
 	} else {
 		pool.queue = &tenantQueue{newServerQueue[task](k.sim.config.Fair, k.sim.config.Quota)}
 	}
@@ -154,14 +154,14 @@ func (k *kafkaModel) workOnce(pool *workerPool, until int64) bool {
 		if !ok {
 			break
 		}
-		pool.running.Push(runningTask{t, k.start(pool, t)})
+		pool.running.Push(k.start(pool, t), t.lane())
 	}
 	next := int64(math.MaxInt64)
 	if pool.running.Len() < pool.threads { // An idle thread can take a record as soon as its quota allows.
 		next = pool.queue.nextAdmission()
 	}
 	if pool.running.Len() > 0 {
-		next = min(next, pool.running.Items[0].done)
+		next = min(next, pool.running.Min())
 	}
 	pool.nextStart = next
 	if next >= until {
@@ -169,8 +169,8 @@ func (k *kafkaModel) workOnce(pool *workerPool, until int64) bool {
 		return false
 	}
 	pool.now = next
-	for pool.running.Len() > 0 && pool.running.Items[0].done <= next {
-		pool.queue.finish(next, pool.running.Pop().task)
+	for pool.running.Len() > 0 && pool.running.Min() <= next {
+		pool.queue.finish(next, pool.running.Pop())
 		pool.unfinished--
 	}
 	return true
@@ -188,7 +188,7 @@ func (k *kafkaModel) start(pool *workerPool, t task) int64 {
 	}
 	if t.key >= 0 && k.Concurrency > 0 && e.done == Unknown {
 		// A lane has one thread, so it can be overloaded while the pool as a whole is nearly idle.
-		k.laneWork[t.lane()] += e.work
+		k.addLaneWork(t.log, t.key, e.work)
 	}
 	// This lets the caller tell whether fair queuing had any effect; see [Sim.Reordered].
 	k.reordered = k.reordered || t.number < pool.latest
@@ -199,13 +199,16 @@ func (k *kafkaModel) start(pool *workerPool, t task) int64 {
 	return done
 }
 
-// findBusiestLane sets [KafkaStats.KeyWorkMax].
+// addLaneWork counts the processing time of a first delivery towards [KafkaStats.KeyWorkMax].
 //
 // If that work exceeds the length of the run, one key is too much for a thread, and more threads cannot help.
-func (k *kafkaModel) findBusiestLane() {
-	for _, work := range k.laneWork {
-		k.stats.KeyWorkMax = max(k.stats.KeyWorkMax, work)
+func (k *kafkaModel) addLaneWork(p *partitionLog, key int32, work int64) {
+	if p.keyWork == nil {
+		p.keyWork = intmap.New[int32, int64](0)
 	}
+	earlier, _ := p.keyWork.Get(key)
+	p.keyWork.Put(key, earlier+work)
+	k.stats.KeyWorkMax = max(k.stats.KeyWorkMax, earlier+work)
 }
 
 // A tenantQueue is in arrival order, except as fair queuing and quotas require.
@@ -231,48 +234,4 @@ func (q *tenantQueue) pop(now int64) (task, bool) {
 	return r.ref, ok
 }
 
-func (q *tenantQueue) finish(now int64, _ task) { q.release(now) }
-
-// A keyQueue offers the oldest record whose lane is not in progress. Records without a key have no
-// order.
-type keyQueue struct {
-	ready   minheap.Heap[task]
-	waiting map[lane][]task // has an entry for each lane with a record that is ready or in progress
-}
-
-// push makes a task ready, unless an earlier task of its lane is unfinished. At most one task per lane is ever ready or
-// running, which keeps the lane in order and spares pop a search past blocked tasks.
-func (q *keyQueue) push(_ int64, t task) {
-	if t.key >= 0 {
-		later, busy := q.waiting[t.lane()]
-		if busy {
-			q.waiting[t.lane()] = append(later, t)
-			return
-		}
-		// The empty entry marks the lane as busy.
-		q.waiting[t.lane()] = nil
-	}
-	q.ready.Push(t)
-}
-
-// pop returns the oldest ready task. Its lane stays busy until finish, so no other thread can overtake the task.
-func (q *keyQueue) pop(int64) (task, bool) {
-	if q.ready.Len() == 0 {
-		return task{}, false
-	}
-	return q.ready.Pop(), true
-}
-
-// finish makes the lane's next task ready. That task keeps its number, so it goes before newer records of other keys.
-// An idle lane is deleted, so that memory follows the backlog and not the number of keys.
-func (q *keyQueue) finish(_ int64, t task) {
-	if later := q.waiting[t.lane()]; len(later) > 0 {
-		q.ready.Push(later[0])
-		q.waiting[t.lane()] = later[1:]
-	} else {
-		delete(q.waiting, t.lane())
-	}
-}
-
-// nextAdmission reports that no record is throttled. Quotas belong to a tenantQueue, and a keyQueue has none.
-func (q *keyQueue) nextAdmission() int64 { return math.MaxInt64 }
+func (q *tenantQueue) finish(now int64, _ lane) { q.release(now) }
