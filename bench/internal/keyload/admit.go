@@ -105,16 +105,22 @@ func (l *TenantLoads) imbalance(quotas []float64, periods ...func() period) floa
 	return metrics.OverMean(busiest, peak, len(l.setup.Owners))
 }
 
-// Utilisation is like [TenantLoads.Admit] for that one figure.
-func (l *TenantLoads) Utilisation(rates QuotaRates) (highest float64) {
-	quotas := l.byTenant(rates)
+// Utilisations is like [TenantLoads.Admit] for the utilisation of each consumer, and takes far less time.
+func (l *TenantLoads) Utilisations(rates QuotaRates) []float64 {
+	quotas, highest := l.byTenant(rates), make([]float64, l.setup.consumers())
 	for _, next := range l.periods {
 		p := next()
 		l.throttle(p, quotas)
-		highest = max(highest, floats.Max(p.utilisations()))
+		for worker, u := range p.utilisations() {
+			consumer := p.workers[worker].consumer
+			highest[consumer] = max(highest[consumer], u)
+		}
 	}
 	return highest
 }
+
+// Utilisation returns the highest of [TenantLoads.Utilisations].
+func (l *TenantLoads) Utilisation(rates QuotaRates) float64 { return floats.Max(l.Utilisations(rates)) }
 
 // Times returns all quotas multiplied by a factor.
 func (q QuotaRates) Times(factor float64) QuotaRates {

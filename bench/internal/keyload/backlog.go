@@ -1,6 +1,7 @@
 package keyload
 
 import (
+	"slices"
 	"sort"
 
 	"github.com/keyspread/keyspread/bench/metrics"
@@ -66,8 +67,35 @@ func (t *Traffic) LateShare(s Setup, replay *traffic.Traffic, seconds float64) f
 }
 
 // Backlog replays the trace, and returns the records that are waiting at its worst moment, which is when the record with the
-// highest latency is sent. The traffic must be [Traffic.Replayable].
+// highest latency is sent. The traffic must be [Traffic.Replayable]. The caller must not change the result.
 func (t *Traffic) Backlog(s Setup) Waiting {
+	type question struct {
+		division        [2]uint64
+		owners, unkeyed uint64
+		speed, unit     float64
+		rate            float64
+		threads         int
+		unordered       bool
+	}
+	whole := partsFrom(slices.Repeat([]float64{1}, len(s.Owners)))
+	d := t.divide(func(key int) (parts []Part) {
+		if s.Keyless || !t.Hashed(key) {
+			return nil
+		}
+		for _, slot := range s.SlotsOf(key) {
+			if parts == nil {
+				parts = whole[slot:][:1:1]
+			} else {
+				parts = append(parts, whole[slot])
+			}
+		}
+		return parts
+	})
+	q := question{d.id(), fingerprint(s.Owners), fingerprint(s.Unkeyed), t.Speed(), t.unit, s.Rate, s.Threads, s.Unordered}
+	return ofAmounts(&t.Sample, q, 8*t.Keys, func() Waiting { return t.findBacklog(s) })
+}
+
+func (t *Traffic) findBacklog(s Setup) Waiting {
 	var moment, longest float64
 	t.queue(s, t.Rows, t.Speed(), func(_, _ int, sent, done float64) {
 		if done-sent > longest {

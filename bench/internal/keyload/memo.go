@@ -17,11 +17,15 @@ type memo struct {
 	mu      sync.Mutex
 	results map[any]any // each is a function from sync.OnceValue
 	size    int         // of the results, in bytes
+	rows    int         // the most that any question has had
 }
 
-// memoBytes limits a memo, which starts again when it is full. It holds the totals of a million keys, and a few thousand
-// routings. With less, a plan for so many keys would repeat its passes.
-const memoBytes = 64 << 20
+// A memo starts again when it is full. It may take as much memory as its rows, and enough for a few thousand routings. With
+// less, a plan would repeat its passes.
+const (
+	memoBytesPerRow = 32
+	leastMemoBytes  = 32 << 20
+)
 
 var (
 	memos           sync.Map // by the fingerprint of a trace
@@ -64,7 +68,8 @@ func ofRows[T any](s *Sample, question any, size int, pass func() T) T {
 	m.mu.Lock()
 	result, known := m.results[key]
 	if !known {
-		if m.size += size + entryBytes; m.results == nil || m.size > memoBytes {
+		m.rows = max(m.rows, len(s.Rows))
+		if m.size += size + entryBytes; m.results == nil || m.size > leastMemoBytes+memoBytesPerRow*m.rows {
 			m.results, m.size = map[any]any{}, size
 		}
 		result = sync.OnceValue(pass)

@@ -173,7 +173,7 @@ func (n *Tenants) OverloadWithout(tenant int, s Setup) *Window {
 func (t *Traffic) busiestSpan(s Setup, consumer int) (busiest Span) {
 	gauges, partsOf := t.gauges(s)
 	var highest float64
-	for i, peak := range t.peaksOf(len(gauges), partsOf, baseLoad{}) {
+	for i, peak := range t.peaksOf(len(gauges), t.divide(partsOf), baseLoad{}) {
 		if u := peak.Amount / gauges[i].capacity; gauges[i].consumer == consumer && u > highest {
 			busiest, highest = peak, u
 		}

@@ -57,7 +57,9 @@ func (t *Traffic) isReliable(rank int) bool {
 func (t *Traffic) withTable(hashed *Routing, table map[int][]int, isolates bool, nameOf func(key int) []byte) *Routing {
 	n := len(hashed.Unkeyed)
 	listed, isolated, numbers := map[int][]int{}, make([]bool, n), EachAlone(n).Owners
+	listsSmallKey := false
 	for rank, partitions := range table {
+		listsSmallKey = listsSmallKey || rank >= LargeKeys
 		listed[t.Top[rank].Key] = partitions
 		for _, p := range partitions {
 			isolated[p] = isolates
@@ -73,12 +75,16 @@ func (t *Traffic) withTable(hashed *Routing, table map[int][]int, isolates bool,
 	if home := slices.Index(hashed.Unkeyed, 1); home >= 0 { // The client hashes the null key.
 		unkeyed = avoid(nil, home)
 	}
-	return t.Route(func(key int) []int {
+	slotsOf := func(key int) []int {
 		if partitions, found := listed[key]; found {
 			return partitions
 		}
 		return avoid(nameOf(key), hashed.SlotsOf(key)[0])
-	}, Even(n, unkeyed))
+	}
+	if !isolates && !listsSmallKey {
+		return t.Reroute(*hashed, slotsOf)
+	}
+	return t.Route(slotsOf, Even(n, unkeyed))
 }
 
 // ratesIn returns the rates in a result of ownerPeaks, as that function has counted them.

@@ -67,6 +67,7 @@ type Sample struct {
 	// the old ones, which starts after so many skipped rows.
 	memo    *memo
 	skipped int
+	isPart  bool
 
 	requested int64 // the window that was asked for, in ns
 
@@ -200,9 +201,13 @@ func (s Sample) Only(keeps func(key int) bool) Sample {
 		}
 		s.part = ratio(kept, s.amount(&s.allOthers))
 	}
+	kept := make([]bool, s.Keys-OtherKeys)
+	for _, key := range s.keysWithRows() {
+		kept[key-OtherKeys] = key == OtherKeys || keeps(int(key))
+	}
 	rows := make(traffic.Trace, 0, len(s.Rows)) // Growing would take several times the memory of a large trace.
 	for _, r := range s.Rows {
-		if (r.Key == OtherKeys || keeps(int(r.Key))) && s.amount(&r) > 0 {
+		if kept[r.Key-OtherKeys] && s.amount(&r) > 0 {
 			rows = append(rows, r)
 		}
 	}
@@ -492,6 +497,7 @@ func (s Sample) Split(n int) []Sample {
 			boundary := min(max(s.Rows[0].Time+s.Length()/int64(n)*int64(i+1), earliest), latest)
 			end = sort.Search(len(rest), func(i int) bool { return rest[i].Time >= boundary })
 		}
+		parts[i].isPart = true
 		parts[i].skipped += len(s.Rows) - len(rest)
 		parts[i].Rows, rest = rest[:end], rest[end:]
 		if !parts[i].Timed() || parts[i].Peak() == 0 {

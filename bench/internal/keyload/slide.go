@@ -88,14 +88,18 @@ type division struct {
 func (s *Sample) divide(partsOf func(key int) []Part) division {
 	d := division{groups: make([]int32, s.Keys-OtherKeys)}
 	for _, key := range s.keysWithRows() {
-		if parts := partsOf(int(key)); len(parts) == 1 && parts[0].Share == 1 {
-			d.groups[key-OtherKeys] = int32(parts[0].Slot)
-		} else {
-			d.groups[key-OtherKeys] = ^int32(len(d.split))
-			d.split = append(d.split, parts)
-		}
+		d.set(key, partsOf(int(key)))
 	}
 	return d
+}
+
+func (d *division) set(key int32, parts []Part) {
+	if len(parts) == 1 && parts[0].Share == 1 {
+		d.groups[key-OtherKeys] = int32(parts[0].Slot)
+	} else {
+		d.groups[key-OtherKeys] = ^int32(len(d.split))
+		d.split = append(d.split, parts)
+	}
 }
 
 // add divides an amount of a key among its groups.
@@ -129,6 +133,44 @@ func (d *division) id() [2]uint64 {
 	return [2]uint64{fingerprint(d.groups), fingerprint(split)}
 }
 
+// An event says that the next row enters the sliding window, or that the oldest leaves it. It includes the key of that row.
+type event uint32
+
+// The kinds of event.
+const (
+	enters = iota
+	leaves
+)
+
+var signs = [...]float64{enters: 1, leaves: -1}
+
+func newEvent(kind int, key int32) event { return event(key-OtherKeys)<<1 | event(kind) }
+
+func (e event) kind() int  { return int(e & 1) }
+func (e event) key() int32 { return int32(e>>1) + OtherKeys }
+
+// events lists the steps of [Sample.Slide]. The caller must not change the result.
+func (s *Sample) events() []event {
+	type question struct{ width int64 }
+	const bytesPerRow = 8
+	if s.isPart { // A part gets only a pass or two.
+		s = new(*s)
+		s.memo = nil
+	}
+	return ofRows(s, question{s.Width}, bytesPerRow*len(s.Rows), func() []event {
+		events, from := make([]event, 0, 2*len(s.Rows)), 0
+		for w, rows := range s.Slide(nil) {
+			for ; from < w.from; from++ {
+				events = append(events, newEvent(leaves, s.Rows[from].Key))
+			}
+			for i := range rows {
+				events = append(events, newEvent(enters, rows[i].Key))
+			}
+		}
+		return events
+	})
+}
+
 // A baseLoad is what the groups have apart from the rows of a pass.
 type baseLoad struct {
 	windows []Span // by row, with the amount of all groups in the window that ends there
@@ -136,36 +178,38 @@ type baseLoad struct {
 }
 
 // peaksOf is the one exact pass over the rows. It returns the busiest window of each of n groups, such as consumers, with
-// the group's amount. partsOf divides a key among the groups, which it gives as slots. The base may be zero.
-func (s Sample) peaksOf(n int, partsOf func(key int) []Part, base baseLoad) []Span {
+// the group's amount. The base may be zero.
+func (s Sample) peaksOf(n int, d division, base baseLoad) []Span {
 	type question struct {
 		groups   int
 		division [2]uint64
 		base     uint64
 	}
-	d := s.divide(partsOf)
 	return slices.Clone(ofAmounts(&s, question{n, d.id(), fingerprint(base.shares)}, n*spanBytes, func() []Span {
 		return s.findPeaks(n, &d, base)
 	}))
 }
 
-// findPeaks is the pass of peaksOf. A plan takes dozens, and the calls of Slide would make each three times as slow.
+// findPeaks is the pass of peaksOf. A plan takes hundreds, so it follows a list of events instead of calling Slide. Whether a
+// row enters or leaves next is a matter of chance, and a branch on that would take most of the time.
 func (s *Sample) findPeaks(n int, d *division, base baseLoad) []Span {
 	peaks, now := make([]Span, n), make([]float64, n)
-	rows, from := s.Rows, 0
-	for i := range rows {
-		row := &rows[i]
-		for start := row.Time - s.Width; rows[from].Time <= start; from++ {
-			d.add(now, rows[from].Key, -s.amount(&rows[from]))
+	counts := !s.InBytes && s.weights == nil && s.others == nil && !s.Aggregated() // The rows need not be read.
+	var next [2]int                                                                // the rows that enter and leave next
+	for _, e := range s.events() {
+		key, amount := e.key(), 1.0
+		if !counts {
+			amount = s.amount(&s.Rows[next[e.kind()]])
 		}
-		d.add(now, row.Key, s.amount(row))
-		d.each(row.Key, func(group int) { // Only a group that has just got a row can have a new peak.
+		next[e.kind()]++
+		d.add(now, key, signs[e.kind()]*amount)
+		d.each(key, func(group int) { // Only a group that has just got a row can have a new peak.
 			amount := now[group]
 			if base.shares != nil {
-				amount += base.shares[group] * base.windows[i].Amount
+				amount += base.shares[group] * base.windows[next[enters]-1].Amount
 			}
-			if amount > peaks[group].Amount {
-				peaks[group] = Span{from, i + 1, amount}
+			if amount > peaks[group].Amount && e.kind() == enters {
+				peaks[group] = Span{next[leaves], next[enters], amount}
 			}
 		})
 	}
@@ -199,7 +243,7 @@ func (s Sample) GroupPeaks(n int, groupOf func(key int) int) (amounts []float64)
 		}
 		return whole[groupOf(key):][:1]
 	}
-	for _, peak := range s.peaksOf(n, partsOf, baseLoad{}) {
+	for _, peak := range s.peaksOf(n, s.divide(partsOf), baseLoad{}) {
 		amounts = append(amounts, peak.Amount)
 	}
 	return amounts

@@ -2,6 +2,7 @@ package keyload
 
 import (
 	"math"
+	"slices"
 )
 
 // A surge is what one tenant does to one worker during one window, if the tenant sends more with all of its keys.
@@ -30,7 +31,7 @@ const quietGrowth = 10
 // visitSurges calls visit for the surges of some tenants in every window, on top of what the quotas admit there. It leaves
 // out a worker that the other tenants overload by themselves.
 func (l *TenantLoads) visitSurges(quotas []float64, tenants []int, visit func(surge)) {
-	senders := make([]sender, len(l.Names))
+	senders, silences := make([]sender, len(l.Names)), make(worstSilences, len(l.Names))
 	for _, next := range l.periods {
 		p := next()
 		l.throttle(p, quotas)
@@ -47,6 +48,9 @@ func (l *TenantLoads) visitSurges(quotas []float64, tenants []int, visit func(su
 		}
 		for _, tenant := range tenants {
 			s := senders[tenant]
+			if s.flows == nil && !silences.isWorse(tenant, l.atPeak[tenant], utilisations) {
+				continue
+			}
 			senders[tenant] = sender{} // The tenant may be silent in the next window.
 			p.addTo(utilisations, s.flows, -1)
 			if peak := min(l.highest[tenant], quotas[tenant]); quietGrowth*s.rate >= peak {
@@ -59,4 +63,21 @@ func (l *TenantLoads) visitSurges(quotas []float64, tenants []int, visit func(su
 			p.addTo(utilisations, s.flows, 1)
 		}
 	}
+}
+
+// worstSilences has, for each tenant and each flow of its peak, the highest utilisation of that worker while the tenant was
+// silent. A surge is no worse in a quieter window, and most tenants of a long trace are silent in most windows.
+type worstSilences [][]float64
+
+// isWorse notes a window in which a tenant is silent. It reports whether that is the worst so far for any of its flows.
+func (w worstSilences) isWorse(tenant int, flows []flow, utilisations []float64) (worse bool) {
+	if w[tenant] == nil {
+		w[tenant] = slices.Repeat([]float64{-1}, len(flows))
+	}
+	for i, f := range flows {
+		if u := utilisations[f.worker]; u > w[tenant][i] && !isOverloaded(u) {
+			w[tenant][i], worse = u, true
+		}
+	}
+	return worse
 }

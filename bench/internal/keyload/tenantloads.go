@@ -105,7 +105,7 @@ func largestSpans(spans []Span) (largest []Span) {
 // keySpans returns the busiest window of each key of a trace.
 func (s Sample) keySpans() []Span {
 	whole := partsFrom(slices.Repeat([]float64{1}, s.Keys))
-	return s.peaksOf(s.Keys, func(key int) []Part { return whole[key:][:1] }, baseLoad{})
+	return s.peaksOf(s.Keys, s.divide(func(key int) []Part { return whole[key:][:1] }), baseLoad{})
 }
 
 // overlappingSpans returns windows that together have every row.

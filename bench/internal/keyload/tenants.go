@@ -72,11 +72,16 @@ func (n *Tenants) findPeaks() []float64 {
 	return peaks
 }
 
-// findPeakSpans returns the busiest window of each tenant, or nil unless the rows have tenants.
+// findPeakSpans returns the busiest window of each tenant, or nil unless the rows have tenants. The result is read-only.
 func (n *Tenants) findPeakSpans() []Span {
 	if !n.inRows {
 		return nil
 	}
+	type question struct{ tenants int }
+	return ofAmounts(&n.traffic.Sample, question{len(n.Names)}, spanBytes*len(n.Names), n.slidePeaks)
+}
+
+func (n *Tenants) slidePeaks() []Span {
 	t, from := n.traffic, 0
 	peaks, now := make([]Span, len(n.Names)), make([]float64, len(n.Names))
 	for w, rows := range t.Slide(nil) {

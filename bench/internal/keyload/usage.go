@@ -167,24 +167,23 @@ func (t *Traffic) usagesAt(s Setup, peaks []Span, hot []int, parts [][]Part) []U
 	if peaks == nil {
 		return nil
 	}
-	rows := t.Rows
+	counted := &t.Sample
 	if !t.Whole {
-		rows = t.burstRows().Rows
+		counted = &t.burstRows().Sample
 	}
-	ranks := make([]uint8, t.Keys) // 1 + the index in hot
+	rows := counted.rowsOf(hot)
 	amounts := make([][]float64, len(hot))
-	for i, key := range hot {
-		ranks[key] = uint8(1 + i)
+	for i := range hot {
 		amounts[i] = make([]float64, len(parts[i]))
-	}
-	for _, row := range rows {
-		i := int(ranks[row.Key]) - 1
-		if i < 0 {
-			continue
-		}
 		for j, p := range parts[i] {
-			if at := peaks[p.Slot]; at.Amount > 0 && t.Rows[at.from].Time <= row.Time && row.Time <= t.Rows[at.to-1].Time {
-				amounts[i][j] += t.amount(&row)
+			if at := peaks[p.Slot]; at.Amount > 0 {
+				first, _ := slices.BinarySearch(rows[i], int32(counted.firstFrom(t.Rows[at.from].Time)))
+				for _, row := range rows[i][first:] {
+					if counted.Rows[row].Time > t.Rows[at.to-1].Time {
+						break
+					}
+					amounts[i][j] += t.amount(&counted.Rows[row])
+				}
 			}
 		}
 	}
@@ -203,6 +202,27 @@ func (t *Traffic) usagesAt(s Setup, peaks []Span, hot []int, parts [][]Part) []U
 		}
 	}
 	return usages
+}
+
+// rowsOf returns the indexes of the rows of each of a few keys. The caller must not change them.
+func (s *Sample) rowsOf(keys []int) [][]int32 {
+	if len(keys) == 0 {
+		return nil
+	}
+	type question struct{ keys uint64 }
+	return ofRows(s, question{fingerprint(keys)}, len(s.Rows), func() [][]int32 {
+		ranks := make([]uint8, s.Keys-OtherKeys) // 1 + the index in keys
+		for i, key := range keys {
+			ranks[key-OtherKeys] = uint8(1 + i)
+		}
+		rows := make([][]int32, len(keys))
+		for i := range s.Rows {
+			if rank := ranks[s.Rows[i].Key-OtherKeys]; rank > 0 {
+				rows[rank-1] = append(rows[rank-1], int32(i))
+			}
+		}
+		return rows
+	})
 }
 
 // steadyIn returns the amount of the steady keys in a window that ends with a row of a bursty key.

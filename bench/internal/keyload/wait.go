@@ -113,36 +113,53 @@ type queueStep struct {
 	before, after float64 // the backlog, in seconds
 }
 
-// run sends the rows through queues that work at a share of their speed. It visits every queue in each step that has rows,
-// and returns the backlogs at the end.
+// run sends the rows through queues that work at a share of their speed. It visits a queue in each step in which that gets
+// records, and in the last step. It returns the backlogs at the end.
 //
 // Source: Lindley's recursion, with arrivals that are even within a step.
 func (f *fluid) run(speed float64, visit func(queueStep)) (backlogs []float64) {
-	stepOf := func(row int) int64 { return (f.Rows[row].Time - f.Rows[0].Time) / f.step }
 	served := speed * time.Duration(f.step).Seconds()
 	window := time.Duration(f.Width).Seconds()
 	amounts := make([]float64, len(f.gauges))
 	backlogs = make([]float64, len(f.gauges))
-	for row, previous := 0, int64(-1); row < len(f.Rows); {
-		now, steady := stepOf(row), 0.0
-		clear(amounts)
+	until := make([]int64, len(f.gauges)) // the number of steps that each queue has taken
+	var busy, withSteady []int            // There can be thousands of threads, each of which is busy only during one burst.
+	for i, g := range f.gauges {
+		if g.steady > 0 {
+			withSteady = append(withSteady, i)
+		}
+	}
+	for row := 0; row < len(f.Rows); {
+		now, steady := (f.Rows[row].Time-f.Rows[0].Time)/f.step, 0.0
+		busy = busy[:0]
 		for start := f.Rows[0].Time + now*f.step; row < len(f.Rows) && f.Rows[row].Time-start < f.step; row++ {
 			if r := &f.Rows[row]; f.counted[r.Key-OtherKeys] {
+				f.division.each(r.Key, func(i int) {
+					if amounts[i] == 0 {
+						busy = append(busy, i)
+					}
+				})
 				f.division.add(amounts, r.Key, f.amount(r))
 			} else {
 				steady += f.amount(r)
 			}
 		}
-		idleSteps := float64(now - previous - 1)
-		for i, g := range f.gauges {
-			step := queueStep{queue: i, amount: amounts[i] + g.steady*steady}
-			step.work = step.amount / g.capacity * window
-			step.before = max(0, backlogs[i]-idleSteps*served)
+		if row == len(f.Rows) {
+			busy = EachAlone(len(f.gauges)).Owners
+		} else if steady > 0 {
+			busy = append(busy, withSteady...)
+		}
+		for _, i := range busy {
+			if until[i] > now { // It is listed twice.
+				continue
+			}
+			step := queueStep{queue: i, amount: amounts[i] + f.gauges[i].steady*steady}
+			step.work = step.amount / f.gauges[i].capacity * window
+			step.before = max(0, backlogs[i]-float64(now-until[i])*served)
 			step.after = max(0, step.before+step.work-served)
-			backlogs[i] = step.after
+			backlogs[i], amounts[i], until[i] = step.after, 0, now+1
 			visit(step)
 		}
-		previous = now
 	}
 	return backlogs
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sort"
 	"sync"
+	"sync/atomic"
 
 	"github.com/keyspread/keyspread/bench/traffic"
 )
@@ -94,6 +95,8 @@ type Traffic struct {
 	steadyParts Window  // the sums of Steady for the small keys (Small), and for those that are not hashed (Unkeyed)
 	records     Window  // the values of recordsOf, divided into large and small keys as the rates of a window are
 	smallKeys   float64 // the number of distinct small keys
+
+	latestSmall *atomic.Pointer[smallSlots] // for these large keys
 
 	// Each of these functions takes a pass over the rows on its first call, and then remembers its result.
 	burstRows     func() *burstRows
@@ -324,6 +327,7 @@ func (t Traffic) WithLarge(keys []int) *Traffic {
 	}
 	t.Large = slices.Compact(slices.Sorted(slices.Values(t.Large)))
 
+	t.latestSmall = new(atomic.Pointer[smallSlots])
 	t.records, t.steadyParts, t.smallKeys = Window{}, Window{}, 0
 	for key := range t.Keys {
 		switch position := len(t.records.Large); {

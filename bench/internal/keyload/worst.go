@@ -47,13 +47,13 @@ func (t *Traffic) ownerPeaks(r *Routing, owners []int) []Span {
 	if r.SlotsOf == nil || !t.hasOtherWindows() {
 		return nil
 	}
-	n, partsOf := slices.Max(owners)+1, t.ownerParts(r, owners)
+	n := slices.Max(owners) + 1
 	if t.Whole {
-		return t.peaksOf(n, partsOf, baseLoad{})
+		return t.peaksOf(n, t.byOwner(r, owners), baseLoad{})
 	}
 
 	b := t.burstRows()
-	peaks := b.peaksOf(n, partsOf, baseLoad{b.whole, t.steadyShares(r, owners)})
+	peaks := b.peaksOf(n, b.divide(t.ownerParts(r, owners)), baseLoad{b.whole, t.steadyShares(r, owners)})
 	for owner, peak := range peaks {
 		if peak.Amount > 0 {
 			peaks[owner] = b.whole[peak.to-1]
@@ -61,6 +61,36 @@ func (t *Traffic) ownerPeaks(r *Routing, owners []int) []Span {
 		}
 	}
 	return peaks
+}
+
+// smallSlots holds where one routing sends the small keys. A search asks about the same ones with many groups and tables, and to
+// hash each key again would take as long as the pass over the rows.
+type smallSlots struct {
+	shares *float64 // identifies Routing.Small, which [Traffic.Reroute] passes on
+	slots  []int32  // by key; -1 unless it is a small key with one slot
+}
+
+// byOwner returns the division of the keys among the owners.
+func (t *Traffic) byOwner(r *Routing, owners []int) division {
+	small := t.latestSmall.Load()
+	if small == nil || small.shares != &r.Small[0] {
+		small = &smallSlots{&r.Small[0], slices.Repeat([]int32{-1}, t.Keys)}
+		for key := range t.Small() {
+			if slots := r.SlotsOf(key); len(slots) == 1 {
+				small.slots[key] = int32(slots[0])
+			}
+		}
+		t.latestSmall.Store(small)
+	}
+	d, partsOf := division{groups: make([]int32, t.Keys-OtherKeys)}, t.ownerParts(r, owners)
+	for _, key := range t.keysWithRows() {
+		if slot := small.slots[key]; slot >= 0 {
+			d.groups[key-OtherKeys] = int32(owners[slot])
+		} else {
+			d.set(key, partsOf(int(key)))
+		}
+	}
+	return d
 }
 
 // ownerParts returns a function that divides any key among the owners, which it gives as slots.
