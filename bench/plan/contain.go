@@ -301,7 +301,7 @@ func (de describer) describeFlood(out *Proposal, f *flood, others *remedy) {
 		// In other key sets, the listed keys would keep other partitions. No consumer nears this limit, so no key is added.
 		sameKeys := Fit{LimitShare: 2, Consumers: a.consumers, Threads: a.threads, AtLeast: len(a.table)}
 		a.fitting = sameKeys.fitting(Isolated, f.demand, a.partitions)
-		de.rollout.addSwitch(out, a)
+		de.rollout.addSwitch(out, a, nil)
 	}
 	out.Containment, out.Variation = c, Variation{}
 	out.OtherUtilisation = &others.utilisation

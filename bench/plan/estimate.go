@@ -21,9 +21,9 @@ type estimate struct {
 	maxKeySets int            // see Demand.MaxKeySets
 
 	// These calculate their results on the first call.
-	trials  func() *trials
-	keySets func() *keySetCache
-	excerpt func() *estimate
+	trials           func() *trials
+	keySets          func() *keySetCache
+	excerpt, glimpse func() *estimate
 
 	uniform    sync.Map // caches isUniform, by partition count
 	hashings   map[hashing]*keyload.Routing
@@ -49,7 +49,8 @@ func newEstimate(s keyload.Sample, scale, limit float64, maxKeySets int) *estima
 	t := &estimate{Traffic: keyload.New(s, scale, limit), maxKeySets: max(0, maxKeySets), hashings: map[hashing]*keyload.Routing{}}
 	t.trials = sync.OnceValue(t.newTrials)
 	t.keySets = sync.OnceValue(t.newKeySetCache)
-	t.excerpt = sync.OnceValue(func() *estimate { return t.newExcerpt(limit) })
+	t.excerpt = sync.OnceValue(func() *estimate { return t.newExcerpt(excerptRows, limit) })
+	t.glimpse = sync.OnceValue(func() *estimate { return t.newExcerpt(glimpseRows, limit) })
 	t.largest = t.Peaks(s.Table.Key, func(n int) *keyload.Routing { return t.routing(keyHash(n)) })
 	return t
 }

@@ -15,7 +15,7 @@ import (
 func TestRisksOfAPlan(t *testing.T) {
 	risks := func(p *planner, a allocation, plan Proposal) []finding.Finding {
 		if p.demand.Partitions > 0 {
-			p.rollout.addSwitch(&plan, a)
+			p.rollout.addSwitch(&plan, a, nil)
 		}
 		return warner{p.describer}.risks(remedyWith(p, Today, a), &plan)
 	}

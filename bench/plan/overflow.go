@@ -63,9 +63,16 @@ func (m model) shortened() model {
 	return m
 }
 
-// newExcerpt returns the estimate for [model.shortened], or nil. The limit is that of [keyload.New].
-func (t *estimate) newExcerpt(limit float64) *estimate {
-	const rows = 100_000 // A search then takes about a tenth of a second.
+// The rows of two excerpts. The first gives figures, and a search on it takes about a tenth of a second. The second only rules
+// out candidates, of which a search can have a thousand.
+const (
+	excerptRows = 100_000
+	glimpseRows = 5000
+)
+
+// newExcerpt returns the estimate for an excerpt of about so many rows, or nil if the trace is not much longer. The limit is that
+// of [keyload.New].
+func (t *estimate) newExcerpt(rows int, limit float64) *estimate {
 	if !t.Whole || t.Aggregated() || len(t.Rows) <= 2*rows {
 		return nil
 	}
@@ -76,6 +83,25 @@ func (t *estimate) newExcerpt(limit float64) *estimate {
 	excerpt := newEstimate(s, t.Scale, limit, t.maxKeySets)
 	excerpt.inBytes = t.inBytes
 	return excerpt
+}
+
+// replayedAtLeast returns a lower bound for the utilisation of an allocation with the overflow router, without sending the whole
+// trace through that router again. In sparse traffic, chance alone can overload hundreds of candidates that suit the fluid.
+func (m model) replayedAtLeast(a allocation) float64 {
+	if a.overflow == nil || !m.hasExactRates(a) {
+		return 0
+	}
+	t, margin := m.estimate, 1.0
+	if !t.overflow.isOf(a) {
+		if t, margin = m.glimpse(), keyload.WindowError; t == nil { // The router draws other numbers for an excerpt.
+			return 0
+		}
+	}
+	var key float64
+	if a.hasThreads() {
+		key = t.busiestKey(a)
+	}
+	return m.utilisationOf(a, t.highestRate(a, a.eachPartition()), key) / margin
 }
 
 // afterGrowth returns an allocation whose router diverts as if the traffic had grown by a factor. More traffic is the
@@ -296,12 +322,16 @@ type overflowReplay struct {
 	keyRates   []float64      // the result of replayedKeyRates, or nil
 }
 
+func (r *overflowReplay) isOf(a allocation) bool {
+	return r.router == *a.overflow && r.partitions == a.partitions
+}
+
 // diverted returns the sample with each record's partition in the place of its key. Every row must be one record.
 func (t *estimate) diverted(a allocation) keyload.Sample {
 	r := &t.overflow
 	// The search asks for the same routing several times in a row, by consumer and by partition. One result is enough
 	// to keep, and each is as large as the trace.
-	if r.router != *a.overflow || r.partitions != a.partitions {
+	if !r.isOf(a) {
 		r.router = *a.overflow
 		r.partitions = a.partitions
 		r.keyRates = nil

@@ -96,7 +96,7 @@ func (de describer) proposal(r *remedy) *Proposal {
 		out.LatencyP99Seconds = &out.Wait.P99Seconds
 	}
 	if d.Partitions > 0 {
-		de.rollout.addSwitch(out, a)
+		de.rollout.addSwitch(out, a, r.throttled)
 	}
 	for _, route := range a.table {
 		rank := slices.IndexFunc(de.Top, func(k keyload.TopKey) bool { return k.Key == route.key })

@@ -64,6 +64,7 @@ type throttled struct {
 	partitions, written []float64 // by partition, the highest rate, and that for its write limit
 
 	tenants *keyload.Tenants
+	loads   *keyload.TenantLoads // under the setup
 	setup   keyload.Setup
 	rates   keyload.QuotaRates
 }
@@ -71,8 +72,9 @@ type throttled struct {
 // throttle applies the quotas of an allocation.
 func (l limiter) throttle(a allocation) *throttled {
 	t := &throttled{tenants: l.Tenants(), setup: l.simulatedSetup(a), rates: *a.quotas}
-	t.Admitted = t.with(t.setup.Group)
-	t.partitions = t.with(keyload.EachAlone(a.partitions)).Overload.Utilisations
+	t.loads = t.tenants.Under(t.setup, nil)
+	t.Admitted = t.loads.Admit(t.rates)
+	t.partitions = t.with(keyload.EachAlone(a.partitions))
 	t.written = t.partitions
 	if l.inBytes != nil { // The quotas count records, so the limit in bytes must hold without them.
 		t.written = l.writeRates(a)
@@ -80,15 +82,14 @@ func (l limiter) throttle(a allocation) *throttled {
 	return t
 }
 
-// with returns the loads of a group.
-func (t *throttled) with(g keyload.Group) keyload.Admitted {
-	return t.tenants.Under(keyload.Setup{Routing: t.setup.Routing, Group: g}, nil).Admit(t.rates)
+// with returns the utilisation of each consumer of another group.
+func (t *throttled) with(g keyload.Group) []float64 {
+	return t.tenants.Under(keyload.Setup{Routing: t.setup.Routing, Group: g}, nil).Utilisations(t.rates)
 }
 
 // relieved returns the highest utilisation of the consumers that are overloaded without the quotas, and so have a backlog.
 func (t *throttled) relieved() (highest float64) {
-	unlimited := t.tenants.Under(t.setup, nil).Admit(keyload.QuotaRates{})
-	for consumer, utilisation := range unlimited.Overload.Utilisations {
+	for consumer, utilisation := range t.loads.Utilisations(keyload.QuotaRates{}) {
 		if utilisation > 1 {
 			highest = max(highest, t.Overload.Utilisations[consumer])
 		}
@@ -99,10 +100,10 @@ func (t *throttled) relieved() (highest float64) {
 // describeThrottled replaces the loads of a plan with those that its quotas admit.
 func (de describer) describeThrottled(out *Proposal, a allocation, t *throttled) {
 	out.Quotas = t.Quotas
-	out.Loads = breakdown{de.model}.describeLoads(a, t.tenants.Under(t.setup, nil).Usages(t.rates, breakdown{de.model}.hotKeys()))
+	out.Loads = breakdown{de.model}.describeLoads(a, t.loads.Usages(t.rates, breakdown{de.model}.hotKeys()))
 	if out.UtilisationOneDown != nil {
 		a.spare = de.demand.Consumers > a.partitions
-		out.UtilisationOneDown = new(t.with(de.group(a.oneDown())).Utilisation)
+		out.UtilisationOneDown = new(slices.Max(t.with(de.group(a.oneDown()))))
 	}
 	for i, rate := range descending(t.written)[:len(out.WriteLoads)] {
 		out.WriteLoads[i] = rate / de.demand.writeRate()
@@ -223,11 +224,10 @@ func (t *throttled) surging(planned *metrics.Quotas, fits func(float64) bool) (s
 		allRises += rise
 	}
 	fitsWithout := func(tenants []metrics.TenantQuota) bool {
-		calm := *t
-		calm.rates = withListed(t.rates, slices.DeleteFunc(slices.Clone(risen), func(r metrics.TenantQuota) bool {
+		calm := withListed(t.rates, slices.DeleteFunc(slices.Clone(risen), func(r metrics.TenantQuota) bool {
 			return !slices.ContainsFunc(tenants, func(q metrics.TenantQuota) bool { return q.Tenant.Equal(r.Tenant) })
 		}))
-		return fits(calm.with(t.setup.Group).Utilisation)
+		return fits(t.loads.Utilisation(calm))
 	}
 	if surging != nil {
 		return surging, fitsWithout(surging)

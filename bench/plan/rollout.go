@@ -80,7 +80,7 @@ func (p *planner) describeStart(plan *Proposal, first *candidate) {
 	plan.ConsumersToday = p.groupSize(first.allocation)
 	plan.ThreadsToday = first.threadsEach()
 	if p.demand.Partitions > 0 {
-		p.rollout.addSwitch(plan, first.allocation)
+		p.rollout.addSwitch(plan, first.allocation, nil)
 	}
 }
 

@@ -170,15 +170,19 @@ func (p pricer) movedByList(to allocation) float64 {
 	return moved + max(0, rest)*changed/float64(to.partitions)
 }
 
-// addSwitch sets what the rollout of a plan costs. The allocation has the group that the plan starts with.
-func (ro *rollout) addSwitch(out *Proposal, a allocation) {
+// addSwitch sets what the rollout of a plan costs. The allocation has the group that the plan starts with. t is the result
+// of throttle for it, or nil if that is not known yet.
+func (ro *rollout) addSwitch(out *Proposal, a allocation, t *throttled) {
 	var lag []float64
 	for at := 0; at < ro.demand.Partitions && ro.demand.Lag != nil; at++ {
 		lag = append(lag, float64(ro.demand.Lag.Records[at]))
 	}
 	cost := ro.rolloutCost(a, lag)
 	if out.Quotas.HeldBack() != nil {
-		cost = cost.DrainingAt(limiter{ro.model}.throttle(a).relieved())
+		if t == nil {
+			t = limiter{ro.model}.throttle(a)
+		}
+		cost = cost.DrainingAt(t.relieved())
 	}
 	switch s := out.Simulation; {
 	case out.Choice != Overflow || s == nil || s.KeysMovedShare == nil:

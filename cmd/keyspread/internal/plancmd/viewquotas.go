@@ -100,7 +100,7 @@ func (q quotas) obstacle() string {
 	switch p := q.best; {
 	case p.Obstacle == plan.TooSlow:
 		return "A tenant that is held back would miss the latency target."
-	case p.Utilisation > 1:
+	case p.Utilisation > 1+1e-9: // A consumer that is exactly full can exceed 1 by a rounding error.
 		return fmt.Sprintf("Records without a tenant have no quota, and would keep a consumer at %s.", q.utilisation(p.Utilisation))
 	case p.Written() > 1:
 		return fmt.Sprintf("Quotas are sized for the consumers, and a partition would get more than the %s that it accepts.", q.partitionRate())
