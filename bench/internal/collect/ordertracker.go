@@ -39,6 +39,9 @@ func (o *Order) newTracker(e int32, v *entityOrder, now int64) *reorderTracker {
 		v.state = 0 // Exclude this entity from the sweep.
 		o.sweep(now)
 		v.state = state
+		if len(o.freeTrackers) < len(o.trackers)/4 { // Otherwise the next sweep would follow after a few records.
+			o.trackers = slices.Grow(o.trackers, len(o.trackers)/2)
+		}
 	}
 	var index int32
 	if n := len(o.freeTrackers); n > 0 {

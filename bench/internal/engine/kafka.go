@@ -399,7 +399,19 @@ func (k *kafkaModel) finish() {
 
 // livelocked reports whether evictions prevent every commit, and no future change can end that.
 func (k *kafkaModel) livelocked() bool {
-	return k.stalled > maxStalled*len(k.members) && len(k.events) == 0 && k.now > k.sim.config.lastSpeedChange()
+	// In a large group, only a member with one of the few stuck partitions is evicted. Each eviction takes a rebalance of all
+	// members, so to wait for maxStalled of each would take minutes, and prove no more.
+	const smallGroup = 32
+	if k.stalled <= maxStalled*min(smallGroup, len(k.members)) || len(k.events) > 0 || k.now <= k.sim.config.lastSpeedChange() {
+		return false
+	}
+	stuck := 0
+	for i := range k.logs {
+		if k.logs[i].committed < k.logs[i].next {
+			stuck++
+		}
+	}
+	return k.stalled > maxStalled*min(stuck, len(k.members))
 }
 
 // fetchWaitDivisor makes a member count as limited by its fetches if it waits for over a tenth of its busy time.

@@ -440,9 +440,11 @@ func (c *Config) MeteredFrom() int64 {
 // utilisation returns the work of records with the given total size, divided by what the threads of a meter can do
 // during [from, to).
 func (s *Sim) utilisation(m *peakMeter, from, to int64, size float64) float64 {
-	// A stopped consumer counts as running at normal speed. Otherwise its utilisation would be infinite.
-	stopped := to - from - s.sumOverOwners(m.server, from, to, uptime)
-	available := s.sumOverOwners(m.server, from, to, capacity) + stopped
+	available := to - from
+	if len(s.config.Stops)+len(s.config.Speeds) > 0 || s.config.ParallelPartitions {
+		// A stopped consumer counts as running at normal speed. Otherwise its utilisation would be infinite.
+		available += s.sumOverOwners(m.server, from, to, capacity) - s.sumOverOwners(m.server, from, to, uptime)
+	}
 	return size * s.config.Service.Mean() / float64(max(1, available)) / m.threads
 }
 
