@@ -168,6 +168,9 @@ func (c *Counter) Index(key []byte) int {
 // TenantIndex returns the index of a tenant in the table's [keytable.Table.TenantNames], as [Row.Tenant] needs it. It adds the
 // tenant if it is new.
 func (c *Counter) TenantIndex(tenant []byte) int32 {
+	if len(c.names) == 1 && c.names[0] == string(tenant) { // Most inputs have no tenants.
+		return 0
+	}
 	number, known := c.tenants[string(tenant)]
 	if !known {
 		name := string(tenant)

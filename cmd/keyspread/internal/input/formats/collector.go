@@ -38,7 +38,7 @@ func newCollector(name string, o Options) *collector {
 	in.log = remarks{name: name, say: o.Note}
 	in.progress = progress{step: o.Progress}
 	in.keys = newKeyBuilder(&in.given, &in.origin)
-	in.times = newTimeKeeper(&in.given, &in.log)
+	in.times = newTimeKeeper(&in.given, &in.log, &in.progress)
 	in.columns = columnChooser{given: &in.given, log: &in.log, origin: &in.origin, keys: &in.keys, times: &in.times, selected: o.Columns}
 	in.loads = loadTable{log: &in.log, origin: &in.origin, topics: map[loadKey]map[int]*load{}, groups: map[string]*savedGroup{}}
 	in.bad = badLines{log: &in.log, allowed: o.SkipBad}

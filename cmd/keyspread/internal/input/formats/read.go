@@ -325,7 +325,7 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 	if use != nil {
 		in.keys.keepText()
 	}
-	if file, size := regularFile(src.r); file != nil && o.Progress != nil {
+	if file, size := regularFile(src.r); file != nil {
 		src.onRead = func() {
 			offset, _ := file.Seek(0, io.SeekCurrent) // An error only stops the progress reports.
 			in.progress.advance(offset, size)

@@ -42,12 +42,14 @@ func (m *remarks) warnOfMarker(marker string, n int) {
 
 // progress reports each percent of an input once.
 type progress struct {
-	step    func() // see Options.Progress
-	percent int64  // calls of step so far
+	step    func()  // see Options.Progress
+	percent int64   // calls of step so far
+	share   float64 // of the input that has been read; 0 if its length is unknown
 }
 
 // advance reports that done out of total units of the input have been read.
 func (p *progress) advance(done, total int64) {
+	p.share = float64(done) / float64(max(1, total))
 	for ; p.step != nil && p.percent < min(100, 100*done/max(1, total)); p.percent++ {
 		p.step()
 	}

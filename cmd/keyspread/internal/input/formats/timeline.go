@@ -3,7 +3,6 @@ package formats
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -15,10 +14,11 @@ const rowBytes = 32 // the size of a traffic.Row
 
 // A timeKeeper keeps the times of the rows, and knows which column they come from.
 type timeKeeper struct {
-	log    *remarks
-	memory *MemoryLimit
-	stated *Columns // the user's, for the flags in messages
-	level  Times    // Options.Times, or more if the key changes with time
+	log      *remarks
+	progress *progress
+	memory   *MemoryLimit
+	stated   *Columns // the user's, for the flags in messages
+	level    Times    // Options.Times, or more if the key changes with time
 
 	candidates []timeCandidate // nil unless the time is inferred
 	chosen     int             // the one that is read
@@ -33,8 +33,8 @@ type timeKeeper struct {
 	dates     dateColumn
 }
 
-func newTimeKeeper(o *Options, log *remarks) timeKeeper {
-	tk := timeKeeper{log: log, memory: o.Memory, stated: &o.Columns, level: o.Times, dates: dateColumn{stated: o.dateOrder}}
+func newTimeKeeper(o *Options, log *remarks, p *progress) timeKeeper {
+	tk := timeKeeper{log: log, progress: p, memory: o.Memory, stated: &o.Columns, level: o.Times, dates: dateColumn{stated: o.dateOrder}}
 	if o.Times >= Buckets {
 		tk.timeline = new(traffic.Timeline)
 	}
@@ -89,12 +89,33 @@ func (tk *timeKeeper) add(key int, at int64, r *row, counter *traffic.Counter) e
 	err := tk.timeline.AddKey(r.at.second, key, r.records, r.bytes)
 	if tk.trace != nil {
 		tenant := counter.TenantIndex(r.tenant)
-		if len(tk.trace) == cap(tk.trace) && tk.memory.ForKeys() > 4*int64(len(tk.trace))*rowBytes { // append grows by only a quarter.
-			tk.trace = slices.Grow(tk.trace, len(tk.trace))
+		if len(tk.trace) == cap(tk.trace) {
+			tk.growTrace()
 		}
 		tk.trace = append(tk.trace, traffic.Row{Time: at, Key: int32(key), Tenant: tenant, Records: r.records, Bytes: r.bytes})
 	}
 	return err
+}
+
+// growTrace makes room for the rows that the rest of a file is likely to have, or else doubles the room. To copy a long trace
+// again and again would take as long as parsing it, whereas unused room is never touched, and so takes no real memory.
+func (tk *timeKeeper) growTrace() {
+	const (
+		sample = 250_000 // With fewer rows, the text that is read ahead would hide much of their number.
+		margin = 1.3
+		most   = 200 // times the rows so far, in case those are far shorter than the later ones
+	)
+	rows := float64(len(tk.trace))
+	room := 2 * rows
+	if rows >= sample && tk.progress.share > 0 {
+		room = min(margin*rows/tk.progress.share, most*rows)
+	}
+	if limit := tk.memory.ForKeys(); limit > 0 && room*rowBytes > float64(limit)/2 { // The copy must fit beside the old rows.
+		room = float64(limit) / 2 / rowBytes
+	}
+	if room >= margin*rows { // Otherwise append grows it by a quarter. slices.Grow would touch all of the room.
+		tk.trace = append(make(traffic.Trace, 0, int(room)), tk.trace...)
+	}
 }
 
 // dropTrace gives up a trace that is optional.

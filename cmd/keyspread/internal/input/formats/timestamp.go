@@ -59,7 +59,9 @@ func parseTimeIn(text []byte, order dateOrder) (timestamp, error) {
 		return newTimestamp(date.Unix(), int64(nanos(whole[len(compactDate):])))
 	}
 	m, err := fromUnix(n, unitsPerSecond(n))
-	m.nano += nanos(fraction) / int32(unitsPerSecond(n))
+	if fraction != nil {
+		m.nano += nanos(fraction) / int32(unitsPerSecond(n))
+	}
 	m.ambiguous = isDate && fraction == nil
 	return m, err
 }
@@ -84,8 +86,8 @@ const compactDate = "20060102150405"
 
 // parseCompactDate parses yyyyMMdd[HH[mm[ss[SSS]]]] in the years 1900 to 2099. It ignores SSS.
 func parseCompactDate(digits []byte) (time.Time, bool) {
-	if !slices.Contains([]int{8, 10, 12, 14, 17}, len(digits)) || string(digits[:2]) != "19" &&
-		string(digits[:2]) != "20" {
+	inCentury := len(digits) > 2 && (string(digits[:2]) == "19" || string(digits[:2]) == "20")
+	if !inCentury || !slices.Contains([]int{8, 10, 12, 14, 17}, len(digits)) {
 		return time.Time{}, false
 	}
 	n := min(len(digits), len(compactDate))
