@@ -15,6 +15,7 @@ type calculator struct {
 	medians    *medians // nil if the keys keep their names
 	balance    balanceWriter
 	keepNames  bool // see Runner.KeepNames
+	loadsOnly  bool // see Runner.LoadsOnly
 }
 
 // fill sets those figures, once the simulation has set its own. It returns nil if the utilisation is still that of the meter.
@@ -35,7 +36,12 @@ func (c calculator) fill(r *Result, load *keyload.Traffic) (calculated *calculat
 		cost = *m.cost
 	} else {
 		routing := d.routing(d.producers.last(), load)
-		cost = switchCost(d, load, routing, r.Utilisation)
+		if routing == nil || !c.loadsOnly { // Without a routing, this also finds the keys that the router splits.
+			cost = switchCost(d, load, routing, r.Utilisation)
+		}
+		if m != nil && m.today != nil {
+			cost = m.today.WithBacklog(cost)
+		}
 		// The noise of a run would set a row apart from a plan with the same routing, and could take it below the bound.
 		if routing != nil && !routing.Keyless && load.HasKeys() && d.hasStableGroup() && !c.keepNames && !c.throttle.holdsBack() {
 			calculated = c.calculateBalance(r, load, keyload.Setup{Routing: routing, Group: d.group(0)})
@@ -57,7 +63,7 @@ func (c calculator) fill(r *Result, load *keyload.Traffic) (calculated *calculat
 	if keys.adapts() && e.ofPeak > 0 { // Both shares are then of one window.
 		cost.RecordsMoved = max(cost.RecordsMoved, keys.shareInRun(keys.splitByRecords))
 	}
-	if load.HasKeys() {
+	if load.HasKeys() && !c.loadsOnly {
 		r.setCost(cost)
 	}
 	return calculated
@@ -93,17 +99,24 @@ func (c calculator) fillMedians(r *Result) *calculation {
 	return m.median
 }
 
+// modelHasRun reports whether the model of the load has the period of the run.
+func (d *deployment) modelHasRun(load *keyload.Traffic) bool {
+	e := d.experiment
+	return e.Traffic.Replays() && load.Whole && e.Warmup == 0 || d.stream.rates.Steady()
+}
+
 // calculateBalance sets the balance of a routing, if the model has the period of the run. Otherwise it returns nil.
 func (c calculator) calculateBalance(r *Result, load *keyload.Traffic, s keyload.Setup) *calculation {
 	d := c.deployment
 	var calculated *calculation
 	switch e := d.experiment; {
-	case e.Traffic.Replays() && load.Whole && e.Warmup == 0:
+	case !d.modelHasRun(load):
+	case e.Traffic.Replays():
 		calculated = d.stream.calculate(e, load, s)
 		b := load.Balance(s.Routing, s.Group)
 		b.Utilisation = keyload.Highest(calculated.usages)
 		c.balance.set(r, b)
-	case d.stream.rates.Steady():
+	default:
 		calculated = d.stream.calculate(e, load, s)
 		worst := keyload.Highest(calculated.usages)
 		c.balance.set(r, keyload.Balance{Utilisation: worst, MeanUtilisation: worst, Imbalance: load.Imbalance(s.Routing)})

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -17,9 +18,10 @@ import (
 // Generating the records once saves time, and working in blocks keeps the memory independent of the run's length. Each
 // replication sees its batches in order on one goroutine at a time, so the number of workers cannot change a result.
 func (o Runner) feed(ctx context.Context, stream *traffic.Stream, replications []*replication) error {
-	progress := progressReporter{progress: o.Progress, duration: stream.Duration()}
+	progress := progressReporter{progress: o.Progress, duration: stream.Duration(), steps: stepsPerReplication * len(replications)}
+	replications = slices.DeleteFunc(slices.Clone(replications), func(t *replication) bool { return !t.simulates })
 	current, next := new(block), new(block)
-	for current.fill(stream); current.n > 0; current, next = next, current {
+	for current.fill(stream); current.n > 0 && len(replications) > 0; current, next = next, current {
 		var generator sync.WaitGroup
 		generator.Go(func() { next.fill(stream) })
 		_, err := parallelMap(o.Workers, replications, func(t *replication) (struct{}, error) {
@@ -44,18 +46,18 @@ func (o Runner) feed(ctx context.Context, stream *traffic.Stream, replications [
 	return nil
 }
 
-// stepsPerPass is fixed, so that [Runner.Estimate] can tell the number of steps before any record exists.
-const stepsPerPass = 100
+// stepsPerReplication is fixed, so that [Runner.Estimate] can tell the number of steps before any record exists.
+const stepsPerReplication = 100
 
 // A progressReporter calls progress at equal steps of simulated time.
 type progressReporter struct {
-	progress func()
-	duration int64
-	done     int64
+	progress    func()
+	duration    int64
+	done, steps int
 }
 
 func (s *progressReporter) advance(now int64) {
-	for s.progress != nil && s.done < stepsPerPass && float64(now) >= float64(s.duration)/stepsPerPass*float64(s.done+1) {
+	for s.progress != nil && s.done < s.steps && float64(now) >= float64(s.duration)*(float64(s.done+1)/float64(s.steps)) {
 		s.done++
 		s.progress()
 	}

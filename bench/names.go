@@ -39,6 +39,7 @@ type medians struct {
 	median    *calculation     // set with the balance, for the key set that has the median utilisation
 	imbalance *float64         // used if balance is nil; nil if the imbalance comes from the simulation too
 	cost      *keyload.Cost    // nil if partitions are added, because the simulation then shows the cost of that change
+	today     *keysets.Today   // set if the cost comes from the simulation, but must start from the backlog of all other strategies
 	split     *float64         // nil unless the router decides at run time which keys it splits
 }
 
@@ -232,7 +233,7 @@ func (st *study) calculate(ctx context.Context) (*medians, error) {
 		return nil, err
 	}
 	m := &medians{stream: d.stream, strategy: st.sized}
-	if len(d.producers.phases) == 1 {
+	if len(d.producers.phases) == 1 && !st.spec.loadsOnly {
 		m.cost = new(st.today().Switch(routings, group))
 	}
 	if dropsKeys(d.strategy) { // The key sets have mattered only for today's backlog.
@@ -260,7 +261,9 @@ func (st *study) calculate(ctx context.Context) (*medians, error) {
 		m.balance = &summary
 		median := keyload.Setup{Routing: routings.Routing(summary.Nearest[0]), Group: group}
 		m.median = d.stream.calculate(st.spec.Experiment, st.Traffic, median)
-		m.delay = trials.Delay(d.stream.others(st.spec.Experiment, st.Traffic), group)
+		if !st.spec.loadsOnly {
+			m.delay = trials.Delay(d.stream.others(st.spec.Experiment, st.Traffic), group)
+		}
 	}
 	return m, st.confirm(m.stream, group, summary)
 }
@@ -322,19 +325,28 @@ func (st *study) reducedInfo(m keysets.Set, keys *keytable.Table, keyOf func(i i
 const (
 	// routedKeySets is the number of key sets whose records are routed. Each takes about a third of a simulation.
 	routedKeySets = 9
-	// routedRecords limits the records of those key sets together, which then take about a second. A longer run gets fewer.
-	routedRecords = 20_000_000
+	// routedRecords limits the records of those key sets together, which then take about half a second. A comparison of the
+	// usual length gets all of them, and a longer run fewer.
+	routedRecords = 3_600_000
 )
 
 // route returns the medians of any router, from the records of a few key sets.
 func (st *study) route(ctx context.Context) (*medians, error) {
 	d, e, n := st.generated, st.spec.Experiment, st.spec.Topic.Partitions
 	hashed := st.StudyHashed(st.Digests, n, keysets.Most)
-	most := int(min(routedRecords/max(1, e.Traffic.Records()), routedKeySets))
+	const slowPartitions = 1000 // The state of a router for so many no longer fits a cache, and a record takes twice as long.
+	most := int(min(routedRecords/max(1, e.Traffic.Records()*(1+float64(n)/slowPartitions)), routedKeySets))
 	if large, small := st.Matter(e.maxPartitions()); !large && !small && !st.hashesNames {
 		most = 1
 	}
 	sample := hashed.Sample(e.groupOn(routers.Layout{{Partitions: n}}, e.Group.Consumers), most)
+	if len(sample) == 1 && routers.Adapts(d.producers.last().router) && d.assignments() == nil { // The run has the same records.
+		m := &medians{stream: st.under(sample[0]), keySets: 1}
+		if len(d.producers.phases) == 1 {
+			m.today = st.today()
+		}
+		return m, nil
+	}
 	var balances []keyload.Balance
 	var costs []keyload.Cost
 	var splits []float64

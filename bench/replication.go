@@ -19,6 +19,7 @@ type replicationSpec struct {
 	assumed  assumption // for a router that promises nothing
 
 	keepNames  bool // see Runner.KeepNames
+	loadsOnly  bool // see Runner.LoadsOnly
 	onlyRoutes bool // only the routing is wanted, so the routers are not compared with the client's
 }
 
@@ -36,6 +37,7 @@ type replication struct {
 	sim        *engine.Sim
 	medians    *medians // nil if the keys keep their names
 	sampled    *sampledGroup
+	simulates  bool          // see needsRecords
 	steps      keyload.Steps // of the simulator's StepEnds
 }
 
@@ -62,7 +64,11 @@ func (s *sharedStream) newReplication(spec replicationSpec, m *medians, g *sampl
 	if t.throttle, err = installThrottle(d, model, info); err != nil {
 		return nil, err
 	}
-	return t, t.connect()
+	if err := t.connect(); err != nil {
+		return nil, err
+	}
+	t.simulates = t.needsRecords()
+	return t, nil
 }
 
 // connect builds the collectors and the simulator, and lets the producers send to that.
@@ -100,7 +106,7 @@ func (t *replication) result() (*Result, error) {
 	checkSharedKeys(r, d)
 
 	load := d.stream.load(e, nil)
-	calculated := calculator{d, t.throttle, t.medians, newBalanceWriter(d, t.sim), t.spec.keepNames}.fill(r, load)
+	calculated := calculator{d, t.throttle, t.medians, newBalanceWriter(d, t.sim), t.spec.keepNames, t.spec.loadsOnly}.fill(r, load)
 	if t.sampled != nil && !t.throttle.holdsBack() { // The outcomes leave out the quota, whose rates fit only one assignment.
 		t.sampled.fill(r, t.sim, calculated != nil)
 	}
@@ -108,7 +114,9 @@ func (t *replication) result() (*Result, error) {
 	if m := t.medians; m != nil && m.balance != nil {
 		delays.median = &m.delay
 	}
-	delays.fill(r, load, calculated != nil)
+	if !t.spec.loadsOnly {
+		delays.fill(r, load, calculated != nil)
+	}
 	backlogCheck{&d.config, t.collectors.latency}.check(r)
 
 	facts := trafficFacts{e, d.stream}

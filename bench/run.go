@@ -15,7 +15,6 @@ import (
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition/fault"
-	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -118,6 +117,10 @@ type Runner struct {
 	// KeepNames turns the renaming off, so that generated keys keep names such as user-0. The balance is then taken from the
 	// records of the run. Use it for a comparison with real clients, which get those very records from [Generate].
 	KeepNames bool
+	// LoadsOnly asks only for the utilisation with its range, the loads of the consumers, the bound and the ordering loss. Those
+	// are the same as without it. Where they follow from the rates of the keys, no record is simulated, which makes a curve
+	// over many partition counts several times as fast. The other metrics are then those of a run without records.
+	LoadsOnly bool
 
 	// Progress, if not nil, is called after each step of the work, possibly from several goroutines at once. [Runner.Estimate]
 	// gives the number of steps.
@@ -221,7 +224,7 @@ func (o Runner) newBatch(first int, experiments []*Experiment) (b batch) {
 		for s := range e.Strategies {
 			for timing := range sim.Timing(b.timings) {
 				spec := replicationSpec{Experiment: e, index: first + i, strategy: s, timing: timing}
-				spec.keepNames = o.KeepNames
+				spec.keepNames, spec.loadsOnly = o.KeepNames, o.LoadsOnly
 				b.specs = append(b.specs, spec)
 			}
 		}
@@ -246,9 +249,10 @@ const (
 )
 
 // timings returns how many values of [sim.Timing] to simulate for each strategy and seed. The number is odd, so that the
-// median is the result of one replication. Ideal queues have no timers, and so need only one.
+// median is the result of one replication. Ideal queues have no timers, and so need only one. Nor do the timers change the
+// loads of a stable group.
 func (o Runner) timings(e *Experiment, partitions int) int {
-	if e.Group.IdealQueues {
+	if e.Group.IdealQueues || o.LoadsOnly && !e.rebalances() {
 		return 1
 	}
 	// The cost of a replication is counted in records. Setting up a key takes about as long as simulating a record. So does
@@ -263,22 +267,6 @@ func (o Runner) timings(e *Experiment, partitions int) int {
 		n = max(changeBudget/cost, changeTimings)
 	}
 	return int(min(n, float64(cmp.Or(o.MaxTimings, maxTimings)))) | 1
-}
-
-// replicationsPerPass returns how many replications run together in one pass. A pass generates the traffic once, and feeds it
-// to all of its replications. Each replication needs memory for every key, so larger passes take more memory, and smaller ones
-// generate the traffic more often. The number does not affect the results.
-func (b batch) replicationsPerPass() int {
-	const (
-		keysPerPass  = 8_000_000 // This many keys, summed over the replications, take about 200 MB.
-		fewest, most = 4, 16     // With fewer, generating would take most of the time. More would save little of it.
-	)
-	t := b.specs[0].Traffic
-	keys := max(1, t.Users.Count, cmp.Or(t.Keys, new(keytable.Table)).Len())
-	// A replication also holds each record until its commit, by default for 5 s. Such a record takes as much memory as two keys.
-	uncommitted := t.Records() * min(1, 5/t.Length().Seconds())
-	keys = max(keys, int(min(2*uncommitted, keysPerPass)))
-	return min(max(keysPerPass/keys, fewest), most)
 }
 
 // seedStream identifies the random sequence from which the seeds are drawn if Runner.Runs is above 1. Any number will do that
@@ -332,19 +320,20 @@ func (o Runner) runSeed(ctx context.Context, b batch, run int) (results []*Resul
 	for i := range specs { // Each seed gets other timings, so that more seeds also cover more timings.
 		specs[i].timing += sim.Timing(run * b.timings)
 	}
-	for pass := range slices.Chunk(specs, b.replicationsPerPass()) {
+	for len(specs) > 0 {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		stream, err := openStream(pass[0].Experiment, seed, b.partitions)
+		stream, err := openStream(specs[0].Experiment, seed, b.partitions)
 		if err != nil {
 			return nil, err
 		}
-		more, err := o.runPass(ctx, stream, pass)
+		n := withinBacklog(specs[:min(len(specs), b.replicationsPerPass())], stream)
+		more, err := o.runPass(ctx, stream, specs[:n])
 		if err != nil {
 			return nil, err
 		}
-		results = append(results, more...)
+		results, specs = append(results, more...), specs[n:]
 	}
 	return results, nil
 }
@@ -436,7 +425,4 @@ func (o Runner) Estimate(experiments ...*Experiment) (w Work) {
 }
 
 // steps returns how often a batch calls Progress, over all of its seeds and passes.
-func (o Runner) steps(b batch) int {
-	passes := (len(b.specs) + b.replicationsPerPass() - 1) / b.replicationsPerPass()
-	return max(1, o.Runs) * passes * stepsPerPass
-}
+func (o Runner) steps(b batch) int { return max(1, o.Runs) * len(b.specs) * stepsPerReplication }

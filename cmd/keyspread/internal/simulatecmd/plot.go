@@ -160,7 +160,7 @@ func (p *plotter) addTimeline(ctx context.Context) (err error) {
 	} else if err != nil {
 		return err
 	}
-	results, err := p.table.Result(ctx, e)
+	results, err := p.table.Result(ctx, study.AllFigures, e)
 	if err == nil {
 		p.Hashing = results[0]
 	}
@@ -225,7 +225,7 @@ func (p *plotter) addCounts(ctx context.Context) error {
 			experiments = append(experiments, p.table.OnCount(n, s))
 		}
 	}
-	results, err := p.table.Vary(ctx, label(reports.Partitions), experiments...)
+	results, err := p.table.Vary(ctx, label(reports.Partitions), study.Loads, experiments...)
 	p.Counts = slices.Concat(results...)
 	return err
 }
@@ -255,7 +255,7 @@ func (p *plotter) addGrowth(ctx context.Context) error {
 		}
 		experiments = append(experiments, e)
 	}
-	results, err := p.table.Vary(ctx, label(reports.Growth), experiments...)
+	results, err := p.table.Vary(ctx, label(reports.Growth), study.Loads, experiments...)
 	if err != nil || results[0] == nil {
 		return err
 	}
@@ -275,7 +275,7 @@ func (p *plotter) addGrowth(ctx context.Context) error {
 	if n := group.Group.Consumers; (n == 0 || n >= own) && max(1, group.Group.Threads) == threads {
 		return nil
 	}
-	ofGroup, err := p.table.Result(ctx, group)
+	ofGroup, err := p.table.Result(ctx, study.Loads, group)
 	if err == nil {
 		p.Growth.Group = ofGroup[0]
 	}
@@ -347,7 +347,7 @@ func (p *plotter) addSalts(ctx context.Context) error {
 			experiments = append(experiments, p.table.With(&s))
 		}
 	}
-	results, err := p.table.Vary(ctx, label(reports.Salts), experiments...)
+	results, err := p.table.Vary(ctx, label(reports.Salts), study.AllFigures, experiments...)
 	p.Salts = slices.Concat(results...)
 	return err
 }

@@ -103,7 +103,11 @@ func (s skewing) addShare(ctx context.Context, share float64) (err error) {
 	}
 	var results []*bench.Result
 	if err == nil {
-		results, err = s.table.Result(ctx, e)
+		need := study.Loads
+		if len(s.strategies) == 1 { // A single line has room for the records that are actually out of order.
+			need = study.AllFigures
+		}
+		results, err = s.table.Result(ctx, need, e)
 	}
 	s.Skew.HasFloor = s.Skew.HasFloor || errors.Is(err, bench.ErrImpossibleShare) && share < s.Skew.Own
 	if errors.Is(err, bench.ErrImpossibleShare) || errors.Is(err, bench.ErrCannotScale) || study.IsImpossible(err) {

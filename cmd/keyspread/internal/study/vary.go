@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"reflect"
-	"runtime"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench"
@@ -36,6 +35,14 @@ func (t *Table) Runner() bench.Runner {
 	return r
 }
 
+// A Need says which figures of a variation are used.
+type Need int
+
+const (
+	AllFigures Need = iota
+	Loads           // see [bench.Runner.LoadsOnly]
+)
+
 // With returns a copy of the base experiment with other strategies.
 func (t *Table) With(strategies ...strategy.Strategy) *bench.Experiment {
 	e := *t.Base()
@@ -58,13 +65,13 @@ func (t *Table) OnCount(partitions int, strategies ...strategy.Strategy) *bench.
 
 // Vary returns the results of some variations, in order. One whose values are our own choice may be impossible, as isolation on
 // one partition is, and then has none. The label is for the progress bar.
-func (t *Table) Vary(ctx context.Context, label string, variations ...*bench.Experiment) ([][]*bench.Result, error) {
+func (t *Table) Vary(ctx context.Context, label string, need Need, variations ...*bench.Experiment) ([][]*bench.Result, error) {
 	bar := t.setup.Reader.Console.Progress(label, len(variations))
 	defer bar.Close()
 	results := make([][]*bench.Result, len(variations))
 	for i, e := range variations {
 		var err error
-		if results[i], err = t.Result(ctx, e); err != nil && !IsImpossible(err) {
+		if results[i], err = t.Result(ctx, need, e); err != nil && !IsImpossible(err) {
 			return nil, err
 		}
 		bar.Step()
@@ -81,15 +88,16 @@ func IsImpossible(err error) bool {
 }
 
 // Result returns the results of one variation. It takes them from the table if that has all of them, which saves their time.
-func (t *Table) Result(ctx context.Context, e *bench.Experiment) (results []*bench.Result, err error) {
+func (t *Table) Result(ctx context.Context, need Need, e *bench.Experiment) (results []*bench.Result, err error) {
 	for _, s := range e.Strategies {
 		results = append(results, t.known(e, s))
 	}
 	if !slices.Contains(results, nil) {
 		return results, nil
 	}
-	defer runtime.GC() // Otherwise the next table of keys is built before this one is freed, which doubles the memory.
-	return t.Runner().Run(ctx, e)
+	runner := t.Runner()
+	runner.LoadsOnly = need == Loads
+	return runner.Run(ctx, e)
 }
 
 // known returns the result that the table has for a strategy in an experiment, or nil.
