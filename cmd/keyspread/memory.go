@@ -3,7 +3,9 @@ package main
 import (
 	"fmt"
 	"os"
+	"runtime"
 	"runtime/debug"
+	"runtime/metrics"
 	"time"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
@@ -15,8 +17,6 @@ import (
 var (
 	// limitHeap gives the garbage collector a memory limit.
 	limitHeap = func(bytes int64) {}
-	// limitGarbage sets how far the heap may grow between collections, in percent.
-	limitGarbage = func(percent int) {}
 	// limitProcess ends the process with an error as soon as it needs more than the limit.
 	limitProcess = func(*formats.MemoryLimit) {}
 )
@@ -24,7 +24,7 @@ var (
 // ownProcess lets the commands set the limits of the process, except for those that the environment sets.
 func ownProcess() {
 	if os.Getenv("GOGC") == "" {
-		limitGarbage = func(percent int) { debug.SetGCPercent(percent) }
+		paceCollector()
 	}
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return
@@ -47,4 +47,21 @@ func watchMemory(m *formats.MemoryLimit) {
 			os.Exit(exit.Failure)
 		}
 	}
+}
+
+// paceCollector sets how far the heap may grow until the next collection, and does so again after each.
+//
+// By default, the heap doubles. A small one is then collected hundreds of times a second. A large one is mostly a trace or a
+// backlog without pointers, which costs nothing to collect, so it would take twice the memory for no gain.
+func paceCollector() {
+	const (
+		leastGrowth = 48 << 20 // More saves little time.
+		partOfLive  = 5        // The heap may grow by at least a fifth.
+		smallest    = 4 << 20  // The runtime treats a smaller heap as this large.
+	)
+	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/heap:bytes"}}
+	metrics.Read(samples)
+	live, withPointers := max(smallest, samples[0].Value.Uint64()), samples[1].Value.Uint64()
+	debug.SetGCPercent(int(100 * max(leastGrowth, live/partOfLive, min(live, withPointers)) / live))
+	runtime.AddCleanup(new(*byte), func(struct{}) { paceCollector() }, struct{}{})
 }

@@ -46,8 +46,6 @@ func definePlot(r *runner) action {
 	var o plotOptions
 	o.flags(r)
 	return func() (*document.Document, error) {
-		// Each of the many simulations leaves its tables behind. For a million keys, this saves a sixth of the memory, and costs little time.
-		limitGarbage(50)
 		gallery, err := o.gallery(r)
 		if err != nil {
 			return nil, err
