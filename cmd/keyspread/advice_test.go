@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -148,13 +147,14 @@ func storeAdvice(t *testing.T, output string) string {
 // roughNumber has two digits, because measured rates are no more exact.
 func roughNumber(x float64) string { return units.FormatNumber(units.Round(x, 2)) }
 
-// galleryChart returns a picture of the gallery with its command, both of which TestGallery keeps current. The title must
-// state the finding that the results page draws its lesson from.
-func galleryChart(t *testing.T, name, finding string) string {
-	const gallery = "../../reports/"
-	title := titleOf(t, gallery+"gallery/"+name+".svg")
-	assert.Check(t, is.Contains(title, finding))
-	command := regexp.MustCompile(`keyspread plot .* --chart ` + name + ` .*`).FindString(readText(t, gallery+"README.md"))
-	assert.Assert(t, command != "", "the gallery has no command for %s", name)
-	return fmt.Sprintf("![%s](%sgallery/%s.svg)\n\n```sh\n%s\n```\n", title, gallery, name, command)
+// checkGalleryFindings requires that the charts of the gallery state the findings that the results page draws its lessons
+// from. TestGallery keeps those charts current.
+func checkGalleryFindings(t *testing.T) {
+	for name, finding := range map[string]string{
+		"skew":       "With key hashing, overload starts when the largest key sends",
+		"partitions": "More partitions alone are not enough",
+		"salts":      "of the records lose their order guarantee",
+	} {
+		assert.Check(t, is.Contains(titleOf(t, "../../reports/gallery/"+name+".svg"), finding))
+	}
 }

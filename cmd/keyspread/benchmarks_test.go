@@ -45,6 +45,7 @@ func TestResultsPage(t *testing.T) {
 	assert.NilError(t, err)
 	checkStrategyConclusions(t, fresh)
 	checkQuotedLines(t, fresh)
+	checkGalleryFindings(t)
 	recorded := readText(t, resultsDirectory+"bench.txt")
 	measured, err := comparecmd.Page(strings.NewReader(notes+recorded), "bench.txt")
 	assert.NilError(t, err)
@@ -54,12 +55,8 @@ func TestResultsPage(t *testing.T) {
 	strategies.Summary = simulated.Summary
 	stores := sectionOf(t, measured, "Dedup")
 	blocks := map[string]string{
-		"advice":     strategyAdvice(t, fresh),
-		"stores":     storeAdvice(t, recorded),
-		"skew":       galleryChart(t, "skew", "With key hashing, overload starts when the largest key sends"),
-		"partitions": galleryChart(t, "partitions", "More partitions alone are not enough"),
-		"salts":      galleryChart(t, "salts", "of the records lose their order guarantee"),
-		"rates":      markdown(t, &document.Document{Charts: drawn(t, stores.Charts)}),
+		"advice": strategyAdvice(t, fresh),
+		"stores": storeAdvice(t, recorded),
 
 		"workloads": markdown(t, &document.Document{Tables: strategies.Tables}),
 		"strategy": pageSection(t, strategies,
