@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path"
@@ -40,7 +41,7 @@ func documents() []string {
 	reference, _ := filepath.Glob("guides/reference/*.md")
 	paths = append(paths, reference...)
 	for _, path := range []string{
-		"README.md", "ARCHITECTURE.md", ".github/CONTRIBUTING.md", "bench/README.md", "bench/consumer/README.md",
+		"README.md", "ARCHITECTURE.md", ".github/CONTRIBUTING.md", "bench/README.md",
 	} {
 		paths = append(paths, "../../"+path)
 	}
@@ -137,6 +138,7 @@ func TestGuideIndex(t *testing.T) {
 		}
 		names = append(names, section.names...)
 	}
+	names = slices.AppendSeq(names, maps.Keys(mergedGuides))
 	assert.NilError(t, filepath.WalkDir(".", func(path string, _ fs.DirEntry, err error) error {
 		if extension := filepath.Ext(path); extension == ".go" || extension == ".md" {
 			for _, mention := range guideMention.FindAllStringSubmatch(readText(t, path), -1) {
@@ -145,6 +147,20 @@ func TestGuideIndex(t *testing.T) {
 		}
 		return err
 	}))
+}
+
+func TestNameOfAMergedGuidePrintsItsSection(t *testing.T) {
+	for name, heading := range map[string]string{
+		"benchmarks": "## The rules of `compare`",
+		"connect":    "## Connections, TLS and SASL",
+		"lag-causes": "## 2. Act on the cause",
+		"limits":     "## Limits",
+		"plot":       "## 4. Draw the slides",
+	} {
+		var page strings.Builder
+		run(t.Context(), []string{"guide", name}, nil, &page, &page)
+		assert.Check(t, strings.Contains(page.String(), "\n"+heading+"\n"), "the guide %s lacks %q", name, heading)
+	}
 }
 
 // exampleDirectory returns a directory with a file for each YAML block that starts with "# NAME".

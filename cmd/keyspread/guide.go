@@ -3,6 +3,7 @@ package main
 import (
 	"embed"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -24,10 +25,14 @@ var guideSections = []struct {
 		"new-topic", "choose-key", "hot-key", "noisy-tenant", "design-review", "lag", "ci", "consume", "replay", "repair",
 	}},
 	{"Reference", "reference", []string{
-		"glossary", "worked-examples", "inputs", "large-inputs", "limits", "scan", "connect", "clients", "plan", "plot", "add-partitions",
-		"deploy", "lag-causes", "contracts", "benchmarks", "scenarios", "metrics", "kafka-model", "dedup-sizing",
-		"redrive", "rebuild",
+		"glossary", "worked-examples", "inputs", "large-inputs", "scan", "clients", "plan", "add-partitions", "deploy",
+		"contracts", "scenarios", "metrics", "kafka-model", "dedup-sizing", "redrive", "rebuild",
 	}},
+}
+
+// mergedGuides maps each topic that is a section of another page to that page. Users, help and errors name these topics.
+var mergedGuides = map[string]string{
+	"benchmarks": "ci", "connect": "scan", "lag-causes": "lag", "limits": "large-inputs", "plot": "design-review",
 }
 
 var guideCommand = command{
@@ -49,7 +54,7 @@ func printGuide(r *runner) error {
 			if err != nil {
 				return err
 			}
-			if slices.Contains(r.args, name) {
+			if slices.ContainsFunc(r.args, func(arg string) bool { return arg == name || mergedGuides[arg] == name }) {
 				return r.out.Print(text)
 			}
 			names = append(names, name)
@@ -57,6 +62,7 @@ func printGuide(r *runner) error {
 		}
 	}
 	if len(r.args) > 0 {
+		names = append(names, slices.Sorted(maps.Keys(mergedGuides))...)
 		return exit.Usagef("unknown guide %q; %s", r.args[0], config.Suggest(r.args[0], names))
 	}
 	return r.out.Print(index)

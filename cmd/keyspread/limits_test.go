@@ -22,7 +22,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 )
 
-// limitsTable returns the table of the guide "limits".
+// limitsTable returns the table of the limits in the guide "large-inputs".
 func limitsTable() string {
 	count, size := units.FormatCount, units.FormatBytes
 	text := "\n| Of | What | At most |\n|---|---|---|\n"
