@@ -47,7 +47,7 @@ KAFKA_TEST = $(GO_TEST) -tags kafka -count 1 -timeout 20m
 
 .PHONY: help demo build dist jar image test test-random test-long test-nightly test-kafka kafka-timed kafka-others \
 	kafka-payments race race-build race-nightly fuzz bench speed results measure-dedup test-platforms test-release test-image \
-	test-spark test-browser fidelity record-lag bench-memory bench-ci bench-check vectors \
+	test-spark test-browser fidelity record-lag bench-memory bench-ci bench-nightly bench-check speed-commands vectors \
 	golden lint
 
 help: ## list the targets
@@ -186,6 +186,10 @@ bench: build ## benchmark the strategies and the dedup stores in ROUNDS of two m
 bench-ci: build ## fail if a benchmark of .keyspread-benchmarks.yaml is worse than in the commit BASE; writes a chart to out/bench
 	bin/keyspread compare --base '$(or $(BASE),main)' --figures out/bench $(if $(GITHUB_ACTIONS),--github)
 
+bench-nightly: build ## like bench-ci, for the commands on a trace of two million rows; needs Linux
+	GOFLAGS="$$($(GO) env GOFLAGS) -tags=large" bin/keyspread compare --base '$(or $(BASE),main)' --count 10 --bench '^BenchmarkLargeTrace$$' \
+		$(if $(GITHUB_ACTIONS),--github) ./bench/results
+
 # make test-long runs the two slowest benchmarks, and checks their output too.
 bench-check: build ## run each short benchmark once, and check the allocations in bench/results/allocs.txt
 	$(GO_TEST) -run '^$$' -bench . -skip '^Benchmark(Strategy|Dedup)$$' -benchtime 1x $(call packages_with,^func Benchmark,*_test.go)
@@ -193,7 +197,12 @@ bench-check: build ## run each short benchmark once, and check the allocations i
 	bench/results/allocs.sh > out/allocs.txt
 	bin/keyspread compare bench/results/allocs.txt out/allocs.txt --allocs-only
 
-speed: ## benchmark against peers, and then make results; needs a C compiler and what test-kafka needs
+speed-commands: ## time whole commands beside DuckDB, for bench/results; needs a C compiler
+	@mkdir -p out
+	$(GO) test -C bench/results/peers -vet=off -run '^$$' -bench '^BenchmarkCommands$$' -benchtime 1x -count $(ROUNDS) -timeout 30m . > out/commands.txt
+	grep -vE '^(PASS|ok)' out/commands.txt > bench/results/commands.txt
+
+speed: speed-commands ## benchmark against peers, and then make results; needs a C compiler and what test-kafka needs
 	@mkdir -p out
 	bench/results/peers.sh $(ROUNDS) > out/peers.txt
 	cp out/peers.txt bench/results

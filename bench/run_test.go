@@ -111,12 +111,12 @@ func TestEstimateOfWork(t *testing.T) {
 	testmode.RaceNightly(t)
 	e := healthy(slices.Repeat([]strategy.Strategy{&strategy.KeyHash{}}, 6)...)
 	o := Runner{Runs: 2, Workers: 4, MaxTimings: 3}
-	assert.DeepEqual(t, o.Estimate(e), Work{Records: 36 * 2000, Seconds: 36 * 2000 / 15e6 / 4, Steps: 2 * 2 * 100}, rounding)
+	assert.DeepEqual(t, o.Estimate(e), Work{Records: 36 * 2000, Seconds: 36 * 2000 / 15e6 / 4, Steps: 36 * 100}, rounding)
 	var steps atomic.Int64
 	o.Progress = func() { steps.Add(1) }
 	list, err := o.Run(t.Context(), e)
 	assert.NilError(t, err)
-	assert.DeepEqual(t, []int{int(steps.Load()), len(list), list[5].Runs, list[5].Timings}, []int{400, 6, 2, 3})
+	assert.DeepEqual(t, []int{int(steps.Load()), len(list), list[5].Runs, list[5].Timings}, []int{3600, 6, 2, 3})
 
 	e.Traffic.Tenants.Count = 5
 	assert.DeepEqual(t, Runner{MaxTimings: 1}.Estimate(e).Records, 12_000.0, rounding)

@@ -44,6 +44,19 @@ jobs:
       - uses: ./.github/actions/toolchains
       - run: .ci/run ${{ matrix.target }}
 
+  large-trace:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-go@v7
+        with:
+          go-version-file: go.mod
+      # The base is a week old, so that several small slowdowns add up.
+      - run: make bench-nightly BASE="$(git rev-list -1 --first-parent --before=1.week HEAD)"
+
   platforms:
     runs-on: ubuntu-latest
     timeout-minutes: 40

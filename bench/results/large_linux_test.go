@@ -18,6 +18,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/testsupport/tracefile"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
@@ -216,4 +217,20 @@ func writeKeys(b *testing.B, keySpace string) (dir string) {
 	dir = b.TempDir()
 	assert.NilError(b, os.WriteFile(filepath.Join(dir, "keys.csv"), csv, 0o644))
 	return dir
+}
+
+// BenchmarkLargeTrace times the commands on a trace of two million rows, for make bench-nightly.
+func BenchmarkLargeTrace(b *testing.B) {
+	program, dir := build(b), b.TempDir()
+	assert.NilError(b, tracefile.Write(filepath.Join(dir, "trace.csv"), 2_000_000))
+	for _, command := range []string{"spread", "simulate --consumer-rate 100/s", "plan --consumer-rate 400/s"} {
+		args := append(strings.Fields(command), "trace.csv", "-p", "12")
+		b.Run("command="+args[0], func(b *testing.B) {
+			var peak float64
+			for b.Loop() {
+				peak = max(peak, run(b, dir, program, args...).peak)
+			}
+			b.ReportMetric(peak, "peak-MB")
+		})
+	}
 }

@@ -25,7 +25,8 @@ what an assignor that knows the loads could do.
 Examples:
   keyspread assign example:flights -p 12 --consumers 5
   keyspread assign --topic orders=12 --topic payments=3 --consumers 4,5 --assignor range,sticky`,
-	define: defineAssign,
+	computes: true,
+	define:   defineAssign,
 }
 
 func defineAssign(r *runner) action {

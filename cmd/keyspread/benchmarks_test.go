@@ -66,6 +66,7 @@ func TestResultsPage(t *testing.T) {
 		"method": markdown(t, &document.Document{Sections: sectionOf(t, measured, "Method").Sections}),
 	}
 	blocks["peers"], blocks["memory"] = peerTables(t)
+	blocks["commands"] = commandTable(t)
 	for _, path := range []string{resultsDirectory + "README.md", resultsDirectory + "details.md"} {
 		page := generatedBlock.ReplaceAllStringFunc(readText(t, path), func(block string) string {
 			parts := generatedBlock.FindStringSubmatch(block)
@@ -229,6 +230,35 @@ func peerTables(t *testing.T) (ratios, memory string) {
 		}
 	}
 	return ratios + fmt.Sprintf("\nMeasured on %s, with %s.\n", results[0].GetConfig("cpu"), results[0].GetConfig("versions")), memory + "\n"
+}
+
+// commandTable returns the table of BenchmarkCommands.
+func commandTable(t *testing.T) string {
+	var order []string
+	runs := map[string][]*benchfmt.Result{}
+	for _, r := range readResults(t, readText(t, resultsDirectory+"commands.txt")) {
+		_, command, _ := strings.Cut(nameOf(r), "/")
+		if runs[command] == nil {
+			order = append(order, command)
+		}
+		runs[command] = append(runs[command], r)
+	}
+	table := "| command | processor time | ÷ a small table | ÷ DuckDB | memory |\n|---|--:|--:|--:|--:|\n"
+	for _, command := range order {
+		median := func(unit string) float64 {
+			var values []float64
+			for _, r := range runs[command] {
+				value, ok := r.Value(unit)
+				assert.Assert(t, ok, "%s reports no %s", r.Name, unit)
+				values = append(values, value)
+			}
+			return benchfile.Median(values)
+		}
+		table += fmt.Sprintf("| `%s` | %.1f s | %.1f× | %.1f× | %.0f MB |\n", strings.ReplaceAll(command, "_", " "),
+			median("cpu-sec/op"), median("x-small"), median("x-duckdb"), median("peak-RSS-B")/1e6)
+	}
+	first := runs[order[0]]
+	return table + fmt.Sprintf("\nMedians of %d runs on two cores of an %s.\n", len(first), first[0].GetConfig("cpu"))
 }
 
 // checkAgainstSimulate runs two workloads through the command, from their scenario files, and compares all metrics. The

@@ -29,7 +29,8 @@ rate or at the input's, whichever is higher, unless you give --rate. For any oth
 --consumer-rate adds that rule.
 
 ` + inputHelp,
-	define: defineCheck,
+	computes: true,
+	define:   defineCheck,
 }
 
 func defineCheck(r *runner) action {

@@ -26,7 +26,8 @@ Examples:
   keyspread churn -p 12 --to 13 --client java,jump
   keyspread churn -p 12 --client kafkajs-legacy --to-client kafkajs
   keyspread churn example:flights -p 6 --to 12 --lag 3200 --consumer-rate 100/s --consumers 6`,
-	define: defineChurn,
+	computes: true,
+	define:   defineChurn,
 }
 
 func defineChurn(r *runner) action {

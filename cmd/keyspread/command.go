@@ -28,6 +28,8 @@ type command struct {
 	// args names the arguments. Brackets mark them as optional, and dots as repeatable.
 	args        string
 	subcommands []command
+	// computes is set if the command can calculate for seconds. It then shows a spinner where it has no better progress.
+	computes bool
 	// define declares the flags, binds them to variables, and returns the action that uses them.
 	define func(*runner) action
 }
@@ -38,6 +40,8 @@ type action func() (*document.Document, error)
 // A runner holds the flags of one command and runs its action. It owns what all commands share:
 // redaction, figures, output and the exit code.
 type runner struct {
+	computes bool // see command
+
 	cli  *cli.Context
 	ctx  context.Context
 	path string // such as "keyspread dedup size"
@@ -93,7 +97,7 @@ func (c command) build(parent string) *cli.Command {
 }
 
 func (c command) newRunner(parent string) *runner {
-	return &runner{path: strings.TrimSpace(parent + " " + c.name), group: "Options"}
+	return &runner{path: strings.TrimSpace(parent + " " + c.name), group: "Options", computes: c.computes}
 }
 
 // attach connects the runner to the arguments and streams of one run.
@@ -171,7 +175,11 @@ func (r *runner) run(args string, act action) error {
 	if r.setup != nil {
 		r.completeSetup()
 	}
+	if r.computes {
+		r.console.Working()
+	}
 	d, err := act()
+	r.console.Done()
 	if err = cmp.Or(err, r.source.CheckUnused()); err == nil && d != nil {
 		err = r.emit(d)
 	} else if err == nil {

@@ -18,7 +18,8 @@ A profile holds the real keys. With --redact, choose a report instead, as in --f
 Examples:
   keyspread merge example:flights -o flights.json
   keyspread merge example:flights zipf:1.2 --format text`,
-	define: defineMerge,
+	computes: true,
+	define:   defineMerge,
 }
 
 func defineMerge(r *runner) action {

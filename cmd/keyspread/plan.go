@@ -35,7 +35,8 @@ Examples:
   keyspread plan --rate 5k/s --consumer-rate 1k/s
   keyspread plan users=200k --rate 2k/s --processing-time billing=5ms,search=20ms
   keyspread plan keys=10k,top-key=1% -p 12 --consumers 6 --rate 7k/s --consumer-rate 1k/s --steps`,
-	define: definePlan,
+	computes: true,
+	define:   definePlan,
 }
 
 type planOptions struct {
@@ -187,6 +188,7 @@ func alsoOnScreen[T any](r *runner, err error, view func(T) *document.Document, 
 	}
 	d := show(r, view, result)
 	d.Verbose = r.out.Verbose
+	r.console.Done()
 	return errors.Join(err, document.Encode(r.out.Stdout, document.Text, d))
 }
 

@@ -39,7 +39,8 @@ Examples:
   keyspread plot users=5000,top-key=25%
   keyspread plot users=200k --rate 1k/s --consumer-rate 200/s --growth 50%/y -o review.pdf
   keyspread plot example:wikipedia --chart timeline -o timeline.png`,
-	define: definePlot,
+	computes: true,
+	define:   definePlot,
 }
 
 func definePlot(r *runner) action {

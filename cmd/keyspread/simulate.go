@@ -31,7 +31,8 @@ Examples:
   keyspread simulate users=5000,top-key=25% -p 12,24,48 --rate 6k/s --consumer-rate 1k/s
   keyspread simulate many-tenants --key 'tenant,{tenant}:{user%8},user'
   keyspread simulate bot-among-users --strategy salted --sweep salts=2,4,8`,
-	define: defineSimulate,
+	computes: true,
+	define:   defineSimulate,
 }
 
 func defineSimulate(r *runner) action {

@@ -23,7 +23,8 @@ Examples:
   keyspread spread example:npm -p 12
   keyspread spread example:flights -p 6,12,24 --client java,librdkafka --by bytes
   keyspread spread example:npm -p 1..1000 -o imbalance.png`,
-	define: defineSpread,
+	computes: true,
+	define:   defineSpread,
 }
 
 func (r *runner) byFlag(by *placement.Weight) {

@@ -14,4 +14,10 @@
 //	cpu-sec/op        user and system time of keyspread
 //	peak-RSS-B        largest resident set size of keyspread
 //	duckdb-cpu-sec/op, duckdb-peak-RSS-B   the same for DuckDB
+//
+// BenchmarkCommands/ARGUMENTS runs a command, a small table and DuckDB in turns. Its ratios are of processor time:
+//
+//	x-small           divided by that of "keyspread simulate users=5000,top-key=25%"
+//	x-duckdb          divided by that of DuckDB, which counts every key of big.csv in every minute
+//	x-baseline        divided by that of the same command with the program of the flag -baseline
 package peers

@@ -39,13 +39,18 @@ const (
 	countSQL = "SELECT key, count(*) FROM '%s' GROUP BY key"
 )
 
+// build returns the path of the command.
+func build(b *testing.B) string {
+	keyspread := filepath.Join(b.TempDir(), "keyspread")
+	cmd := exec.Command("go", "build", "-o", keyspread, "./cmd/keyspread")
+	cmd.Dir = "../../.."
+	new(usage).run(b, cmd)
+	return keyspread
+}
+
 func BenchmarkSpread(b *testing.B) {
-	dir := b.TempDir()
-	keyspread := filepath.Join(dir, "keyspread")
-	build := exec.Command("go", "build", "-o", keyspread, "./cmd/keyspread")
-	build.Dir = "../../.."
-	new(usage).run(b, build)
-	b.Chdir(dir)
+	keyspread := build(b)
+	b.Chdir(b.TempDir())
 	for _, input := range []struct{ name, file, tenantSQL string }{
 		{"format=csv", "records.csv", "rank"},
 		{"format=parquet", "records.parquet", "rank"},
@@ -89,6 +94,7 @@ func BenchmarkSpread(b *testing.B) {
 type usage struct {
 	wall, cpu time.Duration
 	peak      int64
+	exitCode  int // that each must have
 }
 
 // run adds the usage of a command, and returns its output.
@@ -97,7 +103,7 @@ func (u *usage) run(tb testing.TB, cmd *exec.Cmd) []byte {
 	cmd.Stderr = &stderr
 	start := time.Now()
 	output, err := cmd.Output()
-	if err != nil {
+	if cmd.ProcessState.ExitCode() != u.exitCode {
 		tb.Fatalf("%v: %v\n%s", cmd, err, &stderr)
 	}
 	u.wall += time.Since(start)

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/schollz/progressbar/v3"
@@ -20,6 +21,9 @@ type Console struct {
 	Stderr io.Writer
 	prefix string
 	noted  map[string]bool
+
+	working *Bar         // see Working; may be nil
+	shown   atomic.Int32 // the other bars that are on the screen
 }
 
 // NewConsole returns a console whose lines start with a prefix, such as "keyspread plan".
@@ -29,6 +33,7 @@ func NewConsole(stderr io.Writer, prefix string) *Console {
 
 // Print writes a line, and escapes its control characters.
 func (c *Console) Print(line string) {
+	c.working.erase()
 	fmt.Fprintf(c.Stderr, "%s: %s\n", c.prefix, document.EscapeControls(line))
 }
 
@@ -53,6 +58,7 @@ const (
 // A Bar shows a progress bar on a terminal. Elsewhere, it prints the remaining time once.
 type Bar struct {
 	terminal io.Writer    // nil if standard error is not a terminal
+	console  *Console     // nil if the bar is alone
 	note     func(string) // nil after the estimate is printed
 	label    string
 	total    int // 0 if unknown, which shows a spinner
@@ -67,12 +73,31 @@ type Bar struct {
 
 // Progress starts a bar of total steps, or a spinner if total is 0. The caller must close it.
 func (c *Console) Progress(label string, total int) *Bar {
-	p := &Bar{note: c.Note, label: document.EscapeText(label), total: total, started: time.Now()}
+	p := c.newBar(label, total)
+	p.start()
+	return p
+}
+
+func (c *Console) newBar(label string, total int) *Bar {
+	p := &Bar{console: c, note: c.Note, label: document.EscapeText(label), total: total, started: time.Now()}
 	if file, ok := c.Stderr.(*os.File); ok && term.IsTerminal(int(file.Fd())) {
 		p.terminal = file
-		p.start()
 	}
 	return p
+}
+
+// Working starts a spinner that shows whenever no other bar does, so that no phase of a long command is silent. It must precede
+// those bars, and lasts until [Console.Done].
+func (c *Console) Working() {
+	c.working = c.newBar("working", 0)
+	c.working.start()
+}
+
+// Done ends the spinner of [Console.Working], if there is one. The console may be nil.
+func (c *Console) Done() {
+	if c != nil && c.working != nil {
+		c.working.Close()
+	}
 }
 
 // Timer is like Progress with ShareSteps, for work whose length has been announced. It prints no estimate.
@@ -88,7 +113,9 @@ func (p *Bar) Visible() bool { return p.terminal != nil }
 func (p *Bar) start() {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
-	p.timer = time.AfterFunc(BarDelay, p.tick)
+	if p.terminal != nil {
+		p.timer = time.AfterFunc(BarDelay, p.tick)
+	}
 }
 
 func (p *Bar) tick() {
@@ -131,7 +158,7 @@ func (p *Bar) advance(steps int) {
 }
 
 func (p *Bar) draw() {
-	if p.bar == nil && time.Since(p.started) >= BarDelay && p.done < max(1, p.total) {
+	if p.bar == nil && time.Since(p.started) >= BarDelay && p.done < max(1, p.total) && p.takeLine() {
 		p.bar = progressbar.NewOptions(cmp.Or(p.total, -1), progressbar.OptionSetSpinnerChangeInterval(0),
 			progressbar.OptionSetWriter(p.terminal), progressbar.OptionSetDescription(p.label),
 			progressbar.OptionSetWidth(30), progressbar.OptionThrottle(BarDelay/10),
@@ -139,6 +166,40 @@ func (p *Bar) draw() {
 	}
 	if p.bar != nil {
 		p.bar.Set(p.done)
+	}
+}
+
+// takeLine reports whether a bar may appear. Any other bar takes the line from the spinner of [Console.Working].
+func (p *Bar) takeLine() bool {
+	c := p.console
+	if c == nil {
+		return true
+	}
+	if p == c.working {
+		return c.shown.Load() == 0
+	}
+	c.shown.Add(1)
+	c.working.erase()
+	return true
+}
+
+// erase takes a bar, which may be nil, off the screen until it is drawn again.
+func (p *Bar) erase() {
+	if p == nil {
+		return
+	}
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
+	p.clear()
+}
+
+func (p *Bar) clear() {
+	if p.bar == nil {
+		return
+	}
+	p.bar.Clear()
+	if p.bar = nil; p.console != nil && p != p.console.working {
+		p.console.shown.Add(-1)
 	}
 }
 
@@ -165,8 +226,6 @@ func (p *Bar) Close() {
 	if p.timer != nil {
 		p.timer.Stop()
 	}
-	if p.bar != nil {
-		p.bar.Clear()
-	}
-	p.timer, p.bar = nil, nil
+	p.timer = nil
+	p.clear()
 }

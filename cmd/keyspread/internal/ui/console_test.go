@@ -100,3 +100,55 @@ func TestNoteAppearsOnce(t *testing.T) {
 	c.Note("a")
 	assert.Equal(t, stderr.String(), "keyspread map: a\nkeyspread map: b\n")
 }
+
+// A screen is a terminal that several timers write to.
+type screen struct {
+	mutex sync.Mutex
+	text  []byte
+}
+
+func (s *screen) Write(p []byte) (int, error) {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	s.text = append(s.text, p...)
+	return len(p), nil
+}
+
+func (s *screen) String() string {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	return string(s.text)
+}
+
+func TestWorkingFillsTheGaps(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out screen
+		c := NewConsole(&out, "plot")
+		start := func(p *Bar) {
+			p.terminal = &out
+			p.start()
+		}
+		during := func(d time.Duration) string {
+			before := len(out.String())
+			time.Sleep(d)
+			synctest.Wait()
+			return out.String()[before:]
+		}
+		c.working = c.newBar("working", 0)
+		start(c.working)
+		assert.Check(t, strings.Contains(during(2*time.Second), "working"))
+
+		chart := c.newBar("chart", 0)
+		start(chart)
+		during(BarDelay + time.Millisecond)
+		got := during(time.Second)
+		assert.Check(t, strings.Contains(got, "chart") && !strings.Contains(got, "working"), "%q", got)
+		chart.Close()
+		assert.Check(t, strings.Contains(during(time.Second), "working"))
+
+		c.Print("a note")
+		assert.Check(t, strings.HasSuffix(out.String(), "\rplot: a note\n"), "%q", &out)
+		c.Done()
+		assert.Equal(t, during(time.Second), "")
+	})
+}

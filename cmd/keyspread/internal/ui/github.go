@@ -16,6 +16,7 @@ func (o *Writer) ReportToGitHub(d *document.Document) error {
 		return nil
 	}
 	path := os.Getenv("GITHUB_STEP_SUMMARY")
+	o.Console.Done()
 	if err := document.Encode(o.Console.Stderr, document.GitHub, withRepositoryPaths(d)); err != nil || path == "" {
 		return err
 	}

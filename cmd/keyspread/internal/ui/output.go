@@ -133,6 +133,7 @@ func (o *Writer) Write(encode func(io.Writer) error) error {
 		return exit.Usagef("this output is text, and not a chart; remove -o %s", o.Path)
 	}
 	if !o.ToFile() {
+		o.Console.Done()
 		return encode(o.Stdout)
 	}
 	return WriteFile(o.Path, encode)
