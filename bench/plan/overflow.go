@@ -317,9 +317,9 @@ func (t *estimate) hashedFluid(a allocation) fluid {
 type overflowReplay struct {
 	router     salting.Overflow
 	partitions int
-	rows       traffic.Trace
-	sample     keyload.Sample // of those rows
-	keyRates   []float64      // the result of replayedKeyRates, or nil
+	slots      []int32         // by row
+	sample     keyload.Rekeyed // with those slots
+	keyRates   []float64       // the result of replayedKeyRates, or nil
 }
 
 func (r *overflowReplay) isOf(a allocation) bool {
@@ -327,25 +327,25 @@ func (r *overflowReplay) isOf(a allocation) bool {
 }
 
 // diverted returns the sample with each record's partition in the place of its key. Every row must be one record.
-func (t *estimate) diverted(a allocation) keyload.Sample {
+func (t *estimate) diverted(a allocation) keyload.Rekeyed {
 	r := &t.overflow
 	// The search asks for the same routing several times in a row, by consumer and by partition. One result is enough
-	// to keep, and each is as large as the trace.
+	// to keep, and each takes 12 bytes for every row.
 	if !r.isOf(a) {
 		r.router = *a.overflow
 		r.partitions = a.partitions
 		r.keyRates = nil
-		r.rows = append(r.rows[:0], t.Rows...)
 		// The budgets are for the planned rate, so the trace is sped up to that rate.
-		r.route(t.Table, t.Digests.Client(), t.Scale*float64(t.Width)/1e9)
-		r.sample = t.Rekeyed(a.partitions, r.rows)
+		r.route(t.Rows, t.Table, t.Digests.Client(), t.Scale*float64(t.Width)/1e9)
+		r.sample = t.Rekeyed(t.Rows, a.partitions, r.slots)
 	}
 	return r.sample
 }
 
 // replayedKeyRates is like fluidKeyRates for the real router. The caller must not change the result.
 func (t *estimate) replayedKeyRates(a allocation) []float64 {
-	routed, r := t.diverted(a).Rows, &t.overflow
+	t.diverted(a)
+	r := &t.overflow
 	if r.keyRates != nil {
 		return r.keyRates
 	}
@@ -357,24 +357,24 @@ func (t *estimate) replayedKeyRates(a allocation) []float64 {
 	for _, k := range t.Top[:min(len(t.Top), keyload.LargeKeys)] {
 		ranks[k.Key] = len(ranks)
 	}
-	var rows traffic.Trace // Each has its pair of a key and a partition in the place of its key.
+	var rows traffic.Trace
+	var pairOf []int32 // by those rows, the number for their key and partition
 	for i, row := range t.Rows {
 		if rank, counted := ranks[int(row.Key)]; counted {
-			row.Key = int32(rank*a.partitions) + routed[i].Key
-			rows = append(rows, row)
+			rows, pairOf = append(rows, row), append(pairOf, int32(rank*a.partitions)+r.slots[i])
 		}
 	}
 	r.keyRates = make([]float64, a.partitions)
 	pairs := len(ranks) * a.partitions
-	for pair, amount := range t.Rekeyed(pairs, rows).GroupPeaks(pairs, func(pair int) int { return pair }) {
+	for pair, amount := range t.Rekeyed(rows, pairs, pairOf).GroupPeaks(pairs, func(pair int) int { return pair }) {
 		p := pair % a.partitions
 		r.keyRates[p] = max(r.keyRates[p], amount*t.Scale)
 	}
 	return r.keyRates
 }
 
-// route replaces the keys of the rows. The records come speed times faster than they were recorded.
-func (r *overflowReplay) route(keys *keytable.Table, client *partition.Client, speed float64) {
+// route finds the slot of each row. The records come speed times faster than they were recorded.
+func (r *overflowReplay) route(trace traffic.Trace, keys *keytable.Table, client *partition.Client, speed float64) {
 	hash := routers.NewMapping(client, routers.DefaultUnkeyed(client))
 	fleet := r.router
 	fleet.Fleet = strategy.TypicalFleet
@@ -382,10 +382,11 @@ func (r *overflowReplay) route(keys *keytable.Table, client *partition.Client, s
 	if err != nil {
 		panic(err) // The planner and deploy.Plan.Check accept only valid parameters.
 	}
-	start := r.rows[0].Time
+	start := trace[0].Time
 	var b routers.Batch
 	slots := make([]int32, traffic.DefaultBatchSize)
-	for rows := range slices.Chunk(r.rows, len(slots)) {
+	r.slots = slices.Grow(r.slots[:0], len(trace))
+	for rows := range slices.Chunk(trace, len(slots)) {
 		b = routers.Batch{Slice: b.Slice + 1, Time: b.Time[:0], Key: b.Key[:0], Bytes: b.Bytes[:0]}
 		for _, row := range rows {
 			if int(row.Key) == keys.NullIndex() {
@@ -396,8 +397,8 @@ func (r *overflowReplay) route(keys *keytable.Table, client *partition.Client, s
 			b.Bytes = append(b.Bytes, int32(min(row.Bytes, traffic.MaxSize)))
 		}
 		router.Route(&b, slots[:len(rows)])
-		for i := range rows {
-			rows[i].Key = max(0, slots[i])
+		for _, slot := range slots[:len(rows)] {
+			r.slots = append(r.slots, max(0, slot))
 		}
 	}
 }

@@ -69,6 +69,8 @@ type Sample struct {
 	skipped int
 	isPart  bool
 
+	rowKeys []int32 // by row, in the place of its key; set only in a [Rekeyed]
+
 	requested int64 // the window that was asked for, in ns
 
 	// Counted is the traffic of the rows, with only the times that are usable. It is nil for a stream.
@@ -462,11 +464,6 @@ func (s *Sample) findTotals() []Load {
 		sum.add(l, fraction)
 	}
 	return append(byKey, sum)
-}
-
-// Rekeyed returns the sample with other rows, whose keys are below n. Those can stand for tenants or partitions.
-func (s Sample) Rekeyed(n int, rows traffic.Trace) Sample {
-	return Sample{Rows: rows, Keys: n, Null: -1, InBytes: s.InBytes, Width: s.Width, memo: new(memo)}
 }
 
 // StartOf returns the time of the first record of a window.

@@ -66,7 +66,7 @@ func (s *Sample) keysWithRows() []int32 {
 	return ofRows(s, "keys", 4*min(s.Keys, len(s.Rows)), func() (keys []int32) {
 		has := make([]bool, s.Keys-OtherKeys)
 		for i := range s.Rows {
-			has[s.Rows[i].Key-OtherKeys] = true
+			has[s.keyOf(i)-OtherKeys] = true
 		}
 		for i := range has {
 			if has[i] {
@@ -161,10 +161,10 @@ func (s *Sample) events() []event {
 		events, from := make([]event, 0, 2*len(s.Rows)), 0
 		for w, rows := range s.Slide(nil) {
 			for ; from < w.from; from++ {
-				events = append(events, newEvent(leaves, s.Rows[from].Key))
+				events = append(events, newEvent(leaves, s.keyOf(from)))
 			}
-			for i := range rows {
-				events = append(events, newEvent(enters, rows[i].Key))
+			for row := w.to - len(rows); row < w.to; row++ {
+				events = append(events, newEvent(enters, s.keyOf(row)))
 			}
 		}
 		return events
@@ -247,4 +247,24 @@ func (s Sample) GroupPeaks(n int, groupOf func(key int) int) (amounts []float64)
 		amounts = append(amounts, peak.Amount)
 	}
 	return amounts
+}
+
+// A Rekeyed has rows whose keys are replaced, for example by the partitions that a router has chosen for them.
+type Rekeyed struct{ sample Sample }
+
+// Rekeyed returns some rows in the windows of s. keys has a number below n for each. Neither list is copied.
+func (s Sample) Rekeyed(rows traffic.Trace, n int, keys []int32) Rekeyed {
+	return Rekeyed{Sample{Rows: rows, rowKeys: keys, Keys: n, Null: -1, InBytes: s.InBytes, Width: s.Width, memo: new(memo)}}
+}
+
+// GroupPeaks is like [Sample.GroupPeaks] for the new keys.
+func (r Rekeyed) GroupPeaks(n int, groupOf func(key int) int) []float64 {
+	return r.sample.GroupPeaks(n, groupOf)
+}
+
+func (s *Sample) keyOf(row int) int32 {
+	if s.rowKeys != nil {
+		return s.rowKeys[row]
+	}
+	return s.Rows[row].Key
 }
