@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"os"
-	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
@@ -24,7 +23,7 @@ var (
 // ownProcess lets the commands set the limits of the process, except for those that the environment sets.
 func ownProcess() {
 	if os.Getenv("GOGC") == "" {
-		paceCollector()
+		go paceCollector()
 	}
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return
@@ -49,7 +48,7 @@ func watchMemory(m *formats.MemoryLimit) {
 	}
 }
 
-// paceCollector sets how far the heap may grow until the next collection, and does so again after each.
+// paceCollector keeps setting how far the heap may grow until the next collection.
 //
 // By default, the heap doubles. A small one is then collected hundreds of times a second. A large one is mostly a trace or a
 // backlog without pointers, which costs nothing to collect, so it would take twice the memory for no gain.
@@ -58,10 +57,16 @@ func paceCollector() {
 		leastGrowth = 48 << 20 // More saves little time.
 		partOfLive  = 5        // The heap may grow by at least a fifth.
 		smallest    = 4 << 20  // The runtime treats a smaller heap as this large.
+
+		interval = 20 * time.Millisecond // The heap grows by less than leastGrowth in that time.
 	)
 	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/heap:bytes"}}
-	metrics.Read(samples)
-	live, withPointers := max(smallest, samples[0].Value.Uint64()), samples[1].Value.Uint64()
-	debug.SetGCPercent(int(100 * max(leastGrowth, live/partOfLive, min(live, withPointers)) / live))
-	runtime.AddCleanup(new(*byte), func(struct{}) { paceCollector() }, struct{}{})
+	for set := uint64(0); ; time.Sleep(interval) {
+		metrics.Read(samples)
+		if live := max(smallest, samples[0].Value.Uint64()); live != set { // Setting it stops all goroutines.
+			withPointers := min(live, samples[1].Value.Uint64())
+			debug.SetGCPercent(int(100 * max(leastGrowth, live/partOfLive, withPointers) / live))
+			set = live
+		}
+	}
 }
