@@ -142,10 +142,7 @@ func (m model) limitRate(c *candidate) float64 {
 	if c.overflow != nil {
 		// The router diverts more as traffic grows, so the answer takes a search. It cannot do better than even load.
 		even := d.fullness(m.evenRate(c.allocation)/float64(c.threads)/d.ConsumerRate, 0)
-		m := m.shortened()
-		growth = highestWith(min(1, growth), 1/even, func(growth float64) bool {
-			return m.overflowFullness(c.allocation, growth) <= 1
-		})
+		growth = m.overflowGrowth(c.allocation, min(1, growth), 1/even)
 	}
 	return growth * d.designRate()
 }
@@ -162,9 +159,11 @@ func (m model) nearestLimit(c *candidate) Limit {
 	return ConsumerLimit
 }
 
+// halvings brings the result of highestWith within 2% of its range. That result is shown with three digits.
+const halvings = 6
+
 // highestWith returns about the highest number from low to high that has a property, which low is taken to have.
 func highestWith(low, high float64, has func(float64) bool) float64 {
-	const halvings = 6 // The result is then within 2% of the range, and is shown with three digits.
 	for range halvings {
 		if middle := (low + high) / 2; has(middle) {
 			low = middle

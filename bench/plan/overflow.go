@@ -2,6 +2,7 @@ package plan
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -51,19 +52,35 @@ func (m model) overflowFullness(a allocation, growth float64) float64 {
 	return growth * max(m.demand.fullness(m.utilisation(a), m.writeUtilisation(a)), m.utilisationOf(a, m.unluckyConsumer(a), 0))
 }
 
-// shortened returns the model for a search that sends the records through the router at every step. That is the model of an
-// excerpt if the trace is long. Its busiest window can be about 2% quieter, as it has fewer windows that are busy by chance.
-func (m model) shortened() model {
-	if m.excerpt == nil { // The estimate of a what-if has no rows of its own.
-		return m
+// overflowGrowth returns the highest growth from low to high at which an allocation with the router is within its limits.
+//
+// Each step of that search sends a trace through the router. So for a long one, an excerpt suggests the answer, which two or
+// three steps on all rows then confirm or correct. The excerpt alone would miss a burst of many small keys.
+func (m model) overflowGrowth(a allocation, low, high float64) float64 {
+	holdsIn := func(m model) func(float64) bool {
+		return func(growth float64) bool { return m.overflowFullness(a, growth) <= 1 }
 	}
-	if t := m.excerpt(); t != nil {
-		return m.withEstimate(t, *m.demand)
+	if m.excerpt == nil || m.excerpt() == nil { // The estimate of a what-if has no such function.
+		return highestWith(low, high, holdsIn(m))
 	}
-	return m
+	const steps, tries = 1 << halvings, 4
+	at := func(step int) float64 { return low + (high-low)*float64(step)/steps }
+	guess := highestWith(low, high, holdsIn(m.withEstimate(m.excerpt(), *m.demand)))
+	holds, fails, next := 0, steps, int(math.Round((guess-low)/(high-low)*steps))
+	for range tries {
+		if next = min(max(next, holds+1), fails-1); holdsIn(m)(at(next)) {
+			holds = next
+		} else {
+			fails = next
+		}
+		if fails == holds+1 {
+			return at(holds)
+		}
+	}
+	return highestWith(low, high, holdsIn(m))
 }
 
-// The rows of two excerpts. The first gives figures, and a search on it takes about a tenth of a second. The second only rules
+// The rows of two excerpts. The first suggests figures, and a search on it takes about a tenth of a second. The second only rules
 // out candidates, of which a search can have a thousand.
 const (
 	excerptRows = 100_000
