@@ -37,10 +37,10 @@ func boundOf(e *Experiment, load *keyload.Traffic, keys *keyTracker) metrics.Bou
 
 // raiseToBound corrects a simulated balance that is below the bound, although the bound applies. Only the noise of a run
 // can do that: a key of 212% may send a little less, or its records may happen to take less time.
-func raiseToBound(r *Result, d *deployment) {
+func raiseToBound(r *Result, d *deployment, calculated bool) {
 	e, g := d.experiment, d.group(0)
 	sameGroup := d.hasStableGroup() && r.ExtraPartitions == 0 && g.Threads == max(1, e.Group.Threads) && !g.Unordered
-	if !sameGroup || r.SplitShare > 0 || r.SplitsAnyKey || r.Imbalance == nil {
+	if !sameGroup || r.SplitShare > 0 || r.SplitsAnyKey || r.Imbalance == nil && !calculated {
 		return
 	}
 	raised := func(simulated, bound float64) float64 {
@@ -51,7 +51,7 @@ func raiseToBound(r *Result, d *deployment) {
 		return max(simulated, bound)
 	}
 	r.Utilisation = raised(r.Utilisation, r.Bound.Utilisation)
-	if !d.config.Service.PerByte {
+	if !d.config.Service.PerByte && r.Imbalance != nil {
 		r.Imbalance = new(raised(*r.Imbalance, r.Bound.Imbalance))
 	}
 }

@@ -58,7 +58,7 @@ func (c calculator) fill(r *Result, load *keyload.Traffic) (calculated *calculat
 		calculated = c.calculateAdmitted(r, load)
 		cost = cost.DrainingAt(r.Utilisation) // By the routing alone, the overload would go on.
 	} else if !c.keepNames {
-		raiseToBound(r, d)
+		raiseToBound(r, d, c.loadsOnly && calculated != nil)
 	}
 	if keys.adapts() && e.ofPeak > 0 { // Both shares are then of one window.
 		cost.RecordsMoved = max(cost.RecordsMoved, keys.shareInRun(keys.splitByRecords))

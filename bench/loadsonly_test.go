@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"testing"
@@ -36,7 +37,7 @@ func TestLoadsOnlyGivesTheSameLoads(t *testing.T) {
 		"a replay":       {change: func(e *Experiment) { e.Traffic, e.Peak = trace, time.Second }},
 		"threads":        {change: func(e *Experiment) { e.Kafka, e.Group.Threads = nil, 3 }},
 		"sticky":         {change: func(e *Experiment) { e.Kafka, e.Group.Consumers, e.Group.Assignor = nil, 3, assignor.CooperativeSticky }},
-		"small fetches":  {func(e *Experiment) { e.Kafka.PartitionFetchBytes, e.Group.Service.Rate = 1, 2000 }, true},
+		"small fetches":  {func(e *Experiment) { e.Kafka.PartitionFetchBytes, e.Group.Service.Rate, e.Traffic.Rate = 1, 2000, 800 }, true},
 		"slow polls":     {func(e *Experiment) { e.Kafka.MaxPollInterval = int64(6 * time.Second) }, true},
 		"a slow member": {func(e *Experiment) {
 			e.Group.Speeds = []sim.SpeedChange{{Member: 1, At: int64(time.Second), Factor: 0.5}}
@@ -46,14 +47,15 @@ func TestLoadsOnlyGivesTheSameLoads(t *testing.T) {
 			e := healthy(&strategy.KeyHash{}, &strategy.Salted{}, &strategy.Isolated{}, &strategy.Overflow{})
 			e.Traffic.Users.Top = 0.3
 			c.change(e)
-			runner := Runner{MaxKeySets: 11, MaxTimings: 1}
+			runner := Runner{MaxKeySets: 11, MaxTimings: 5}
 			want, err := runner.Run(t.Context(), e)
 			assert.NilError(t, err)
 			runner.LoadsOnly = true
 			got, err := runner.Run(t.Context(), e)
 			assert.NilError(t, err)
 			loads := func(r *Result) []any {
-				return []any{r.Utilisation, r.Intervals["utilisation"], r.SplitShare, r.Bound, fmt.Sprint(r.ConsumerLoads)}
+				ends := cmp.Or(r.Intervals["utilisation"], [2]float64{r.Utilisation, r.Utilisation}) // One timing has no range.
+				return []any{r.Utilisation, ends, r.SplitShare, r.Bound, fmt.Sprint(r.ConsumerLoads)}
 			}
 			for i := range want {
 				assert.DeepEqual(t, loads(got[i]), loads(want[i]))

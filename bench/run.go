@@ -11,6 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/collect"
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/internal/sizing"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
@@ -250,9 +251,9 @@ const (
 
 // timings returns how many values of [sim.Timing] to simulate for each strategy and seed. The number is odd, so that the
 // median is the result of one replication. Ideal queues have no timers, and so need only one. Nor do the timers change the
-// loads of a stable group.
+// loads of a stable group that its fetches and polls cannot hold up.
 func (o Runner) timings(e *Experiment, partitions int) int {
-	if e.Group.IdealQueues || o.LoadsOnly && !e.rebalances() {
+	if e.Group.IdealQueues || o.LoadsOnly && !e.rebalances() && !engine.ClientsCanStall(e.Kafka, e.meanRecord()) {
 		return 1
 	}
 	// The cost of a replication is counted in records. Setting up a key takes about as long as simulating a record. So does
