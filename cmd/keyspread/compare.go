@@ -24,8 +24,7 @@ benchmarks as tables and charts.
 
 A benchmark fails if allocs/op or B/op rises by more than noise, or if it is significantly slower
 by more than the threshold. It also fails if a metric that is the same in every run, such as the
-imbalance of a strategy, worsens. "keyspread guide benchmarks" has the rules, and
-"keyspread guide ci" a workflow for CI.
+imbalance of a strategy, worsens. "keyspread guide ci" has the rules, and a workflow for CI.
 
 For example:
   keyspread compare --base main

@@ -32,6 +32,7 @@ It takes the inputs and the flags of simulate, and its figures are those of simu
   migration   What is reordered or lost while we add partitions? This needs a scenario that does so.
   tenants     Who suffers from the noisy tenant? This needs tenants.
   lag         How fast does the backlog grow and clear? This needs the consumers' speed.
+  limits      What breaks first? This needs a plan.
 
 ` + inputHelp + "\n" + savedPlanHelp + `
 

@@ -445,3 +445,15 @@ func TestWorkFollowsRecords(t *testing.T) {
 		})
 	}
 }
+
+// Only the member with the stuck partition is evicted, so a larger group must not take more rebalances to prove a livelock.
+func TestLivelockInALargeGroup(t *testing.T) {
+	evictions := func(members int) int64 {
+		c := kafkaConfig(members, members)
+		c.Kafka.MaxPollInterval, c.Kafka.Linger, c.Kafka.BatchBytes = 4000*milli, milli, 1e6
+		_, stats := runKafka(t, c, slices.Repeat([]sent{{}}, 1000))
+		assert.Assert(t, stats.Livelock)
+		return stats.Evictions
+	}
+	assert.Equal(t, evictions(100), evictions(32))
+}

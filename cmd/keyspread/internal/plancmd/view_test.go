@@ -2,6 +2,7 @@ package plancmd
 
 import (
 	"fmt"
+	"math"
 	"regexp"
 	"strings"
 	"testing"
@@ -338,3 +339,12 @@ func TestPeriodsRead(t *testing.T) {
 }
 
 var noon = time.Date(2026, 1, 5, 12, 0, 0, 0, time.UTC)
+
+func TestAFullConsumerIsNotBlamedOnMissingTenants(t *testing.T) {
+	reason := func(utilisation float64) string {
+		p := &plan.Proposal{Obstacle: plan.Overloaded, Utilisation: utilisation}
+		return quotas{(&File{Advice: &plan.Advice{Plans: []*plan.Proposal{p}}}).view()}.obstacle()
+	}
+	assert.Equal(t, reason(math.Nextafter(1, 2)), reason(1))
+	assert.Check(t, strings.Contains(reason(1.2), "tenant") && !strings.Contains(reason(1), "tenant"))
+}
