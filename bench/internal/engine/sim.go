@@ -4,6 +4,8 @@ import (
 	"math"
 	"sort"
 
+	"github.com/kamstrup/intmap"
+
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
@@ -24,13 +26,15 @@ type Sim struct {
 	speeds    [][]speedInterval // each member's speed over time
 	observers []Observer
 
-	phase    int     // index of the current phase
-	phaseEnd int64   // start of the next phase
-	server   []int32 // index of the server that reads each slot
-	servers  []server
-	meters   []serverMeter // one per server
-	hotRanks hotRanks
-	slotDone []int64 // latest known completion time by slot; nil if slots never change servers
+	phase     int     // index of the current phase
+	phaseEnd  int64   // start of the next phase
+	server    []int32 // index of the server that reads each slot
+	servers   []server
+	meters    []serverMeter // one per server
+	hotRanks  hotRanks
+	laneIndex *intmap.Map[lane, int32] // scratch space for byLane
+	laneRoom  int                      // the records for which that was made
+	slotDone  []int64                  // latest known completion time by slot; nil if slots never change servers
 
 	lastOverload Peak // see OverloadedUntil
 

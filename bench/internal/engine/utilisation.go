@@ -224,9 +224,8 @@ type serverMeter struct {
 	peakMeter
 	end       int64                         // end of the current second, in ns
 	open      tally                         // arrivals in the current second
-	openLanes []openLane                    // the same by lane
-	openIndex *intmap.Map[lane, int32]      // in openLanes; nil with one thread
-	lanes     *intmap.Map[lane, *laneMeter] // only those that have been busier than the server
+	openLanes []openLane                    // the same, record by record; empty with one thread
+	lanes     *intmap.Map[lane, *laneMeter] // only those that have been busier than the server; nil with one thread
 	ofLanes   slidingWindow                 // the highest utilisation and the overloads of all lanes, once they are closed
 
 	hot       hotWindow
@@ -269,7 +268,6 @@ func (s *Sim) addMeters() {
 		}
 		// A key uses only one of several threads, so it can overload that thread while the server has room.
 		if m.threads > 1 && !s.kafka.NullKeys {
-			m.openIndex = intmap.New[lane, int32](0)
 			m.lanes = intmap.New[lane, *laneMeter](0)
 		}
 	}
@@ -306,13 +304,8 @@ func (s *Sim) meter(b *routers.Batch, slots []int32) {
 		if hotRanks != nil {
 			m.hot.open[hotRanks.of(b.Key[i])] += size
 		}
-		if m.openIndex != nil && b.Key[i] >= 0 {
-			l := laneOf(slots[i], b.Key[i])
-			if at, isNew := m.openIndex.PutIfNotExists(l, int32(len(m.openLanes))); isNew {
-				m.openLanes = append(m.openLanes, openLane{l, record})
-			} else {
-				m.openLanes[at].tally = m.openLanes[at].plus(record)
-			}
+		if m.lanes != nil && b.Key[i] >= 0 {
+			m.openLanes = append(m.openLanes, openLane{laneOf(slots[i], b.Key[i]), record})
 		}
 	}
 }
@@ -326,7 +319,7 @@ func (s *Sim) closeSecond(m *serverMeter) {
 	m.hot.drop(m.end - s.config.WindowLength())
 	m.hot.closeSecond(m.end, m.end > s.config.MeteredFrom())
 	s.addSecond(&m.peakMeter, m.end, m.open)
-	for _, open := range m.openLanes {
+	for _, open := range s.byLane(m.openLanes) {
 		// A meter for every lane would take too much memory, and only a lane that is busier than its server matters.
 		l, watched := m.lanes.Get(open.lane)
 		if !watched && open.sum > m.open.sum/m.threads {
@@ -337,10 +330,29 @@ func (s *Sim) closeSecond(m *serverMeter) {
 			s.addToLane(m, l, open)
 		}
 	}
-	if m.open = (tally{}); len(m.openLanes) > 0 {
-		m.openLanes = m.openLanes[:0]
-		m.openIndex.Clear()
+	m.open, m.openLanes = tally{}, m.openLanes[:0]
+}
+
+// byLane adds up the records of each lane, in place. All servers use one table for that, which therefore stays in the cache.
+func (s *Sim) byLane(records []openLane) []openLane {
+	if len(records) < 2 {
+		return records
 	}
+	const sparse = 16 // Clearing takes time for every place, so a table from a burst must not serve a quiet second.
+	if len(records) > s.laneRoom || sparse*len(records) < s.laneRoom {
+		s.laneRoom = 2 * len(records)
+		s.laneIndex = intmap.New[lane, int32](s.laneRoom)
+	}
+	s.laneIndex.Clear()
+	sums := records[:0]
+	for _, r := range records {
+		if at, isNew := s.laneIndex.PutIfNotExists(r.lane, int32(len(sums))); isNew {
+			sums = append(sums, r)
+		} else {
+			sums[at].tally = sums[at].plus(r.tally)
+		}
+	}
+	return sums
 }
 
 // addToLane adds the current second of a lane, and gives that lane a meter once it has enough records for a peak.
