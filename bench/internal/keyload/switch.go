@@ -360,14 +360,21 @@ func (c Change) recovery(substreams []substream, backlog, inherited []float64, w
 	}
 	// Only one thread can clear the backlog of a large key, and that thread must also process whatever the key still sends to
 	// the same slot.
-	stays := map[[2]int]float64{}
-	for _, p := range c.To.Parts {
-		stays[[2]int{p.Position, p.Slot}] = p.Share * w.Large[p.Position]
-	}
+	parts := c.To.Parts // Like the substreams, they are in the order of their positions.
 	for i, sub := range substreams {
-		if sub.position >= 0 {
-			longest = max(longest, drainTime(backlog[i]/g.Rate, 1-stays[[2]int{sub.position, sub.slot}]/g.Rate))
+		if sub.position < 0 {
+			continue
 		}
+		for len(parts) > 0 && parts[0].Position < sub.position {
+			parts = parts[1:]
+		}
+		var stays float64
+		for j := 0; j < len(parts) && parts[j].Position == sub.position; j++ {
+			if parts[j].Slot == sub.slot {
+				stays = parts[j].Share * w.Large[sub.position]
+			}
+		}
+		longest = max(longest, drainTime(backlog[i]/g.Rate, 1-stays/g.Rate))
 	}
 	return max(longest, drainTime(0, 1-load.largestKey/g.Rate))
 }
