@@ -556,7 +556,7 @@ type Proposal struct {
 
 	// LatencyP99Seconds is the 99th percentile of the time from a record's arrival until it has been processed. This field and
 	// the next four come from a simulation. They are nil for a plan that was not simulated, such as one without a size, or one
-	// that is ruled out and costs more than the recommendation.
+	// that is ruled out and costs more than the recommendation. See also Demand.Brief.
 	LatencyP99Seconds *float64 `json:"latencyP99Seconds"`
 
 	// ReorderedShare is the share of the records that were processed after a later record of their key.

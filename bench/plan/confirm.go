@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/internal/engine"
 )
 
 // A confirmer takes each remedy from a ranked candidate to a verdict. Arithmetic ranks thousands of candidates, but knows
@@ -44,7 +45,11 @@ func (cf confirmer) decide(ctx context.Context, quotas, review bool) (decided de
 			return decided, err
 		}
 	}
-	decided.best = cf.recommend(decided.remedies)
+	if decided.best = cf.recommend(decided.remedies); decided.best.simulated == nil && cf.maySkip(decided.best) { // It explains a refusal.
+		if err := cf.confirm(ctx, decided.best, 0); err != nil {
+			return decided, err
+		}
+	}
 	if !quotas {
 		return decided, nil
 	}
@@ -72,6 +77,8 @@ type remedy struct {
 	others *remedy
 
 	throttled *throttled // only for Quota
+
+	skipsRoom bool // nobody needs its headroom; see Demand.Brief
 }
 
 // remedies returns the cheapest candidate of each choice, in the same order. The remedies that the demand
@@ -91,13 +98,13 @@ func (cf confirmer) remedies(ctx context.Context, choices []Choice, review bool)
 			continue
 		}
 		list = append(list, r)
-		if shown(r) && !choice.treatsHotKeys() { // This row stays in any case, so it can run beside the further searches.
+		if shown(r) && !choice.treatsHotKeys() && !cf.maySkip(r) { // This row stays in any case, so it can run beside the further searches.
 			cf.simulator().simulate(ctx, r.allocation, cf.demand.Seed)
 		}
 	}
 	list = cf.withoutIdleRouters(list)
 	for _, r := range list {
-		if shown(r) {
+		if shown(r) && !cf.maySkip(r) {
 			cf.simulator().simulate(ctx, r.allocation, cf.demand.Seed)
 		}
 	}
@@ -108,6 +115,9 @@ func (cf confirmer) remedies(ctx context.Context, choices []Choice, review bool)
 		if !shown(r) && r.candidate != nil && r.cost >= bound {
 			continue
 		}
+		if cf.maySkip(r) && (r.obstacle != "" || r.cost >= bound && !cf.canComeFirst(r.choice)) {
+			continue
+		}
 		if err := cf.confirm(ctx, r, bound); err != nil {
 			return nil, err
 		}
@@ -116,6 +126,21 @@ func (cf confirmer) remedies(ctx context.Context, choices []Choice, review bool)
 		}
 	}
 	return list, ctx.Err()
+}
+
+// maySkip reports whether a remedy needs a simulation only if it could be recommended; see Demand.Brief. To contradict a
+// remedy within the target, a simulation would have to find a quarter more load, or a consumer that its client holds up.
+func (cf confirmer) maySkip(r *remedy) bool {
+	d := cf.demand
+	if !d.Brief || r.candidate == nil || r.choice == Today || cf.suffices(r.candidate) || !cf.withinLimit(r.candidate) {
+		return false
+	}
+	settings := polls{cf.model}.kafka(r.allocation)
+	settings.Share, settings.Concurrency = r.shared, 0
+	if r.hasThreads() {
+		settings.Concurrency = r.threads
+	}
+	return !engine.ClientsCanStall(settings, d.meanRecord())
 }
 
 // confirm simulates a remedy. If it misses the latency target at a cost below the bound, a larger

@@ -217,6 +217,12 @@ type Demand struct {
 	// MaxKeySets also trades precision for time. It limits the number of key sets, or random renamings of generated keys, over
 	// which the planner takes the median utilisation, as in [bench.Runner]. The default is 1,001.
 	MaxKeySets int `json:"-"`
+
+	// Brief saves the time for figures that only explain the options which are not recommended. Such an option is not simulated
+	// if it is within the target, and the settings of its clients leave no doubt. Overflow then has no Headroom.Rate and no
+	// CarriedRate either, unless more room could be a reason to prefer it. The recommendation is the same. Brief has no effect
+	// with a latency target, or in a [Review].
+	Brief bool `json:"-"`
 }
 
 // These are the defaults and the upper limits of some fields of a [Demand].

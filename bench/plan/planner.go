@@ -49,6 +49,7 @@ func (p *planner) advise(ctx context.Context, review bool) (*Advice, error) {
 	if p.needsOnlyNewQuotas() {
 		p.demand.Choice = Quota
 	}
+	p.demand.Brief = p.demand.Brief && !review && p.demand.LatencyP99Seconds == 0
 	requested := *p.demand         // The advice keeps the user's maximum, so that a stated throughput lifts the limit again.
 	requested.OldKey = nil         // A later plan starts from the new key.
 	if requested.Choice == Quota { // The ranking then finds the plan that holds nobody back.
@@ -85,7 +86,9 @@ func (p *planner) advice(ctx context.Context, requested Demand, decided decision
 	a := &Advice{Demand: requested, Need: d.need(), Oversized: p.oversized(decided.prospect), WithoutQuotas: decided.withoutQuotas}
 	a.Need.IdleP99Seconds = p.runs.idleP99
 	a.Enough = p.enough(remedies)
+	wantsRoom := best.obstacle == "" && !p.withinLimit(best.candidate)
 	for _, r := range remedies {
+		r.skipsRoom = d.Brief && r != best && r.choice == Overflow && !wantsRoom // Only that router takes a search.
 		proposal := p.proposal(r)
 		if r == best {
 			a.Plans = slices.Insert(a.Plans, 0, proposal)

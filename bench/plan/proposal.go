@@ -52,7 +52,9 @@ func (de describer) proposal(r *remedy) *Proposal {
 	if r.wait != nil {
 		atPeak = de.judge(r.choice, a)
 	}
-	out.Headroom = margins{de.model}.headroom(atPeak)
+	if out.Headroom = new(Headroom); !r.skipsRoom {
+		out.Headroom = margins{de.model}.headroom(atPeak)
+	}
 	out.Risk = r.risk
 	if !out.Feasible {
 		out.Risk = atPeak.risk
@@ -64,7 +66,7 @@ func (de describer) proposal(r *remedy) *Proposal {
 	out.Partitions = a.partitions
 	out.CarriedRate = out.Headroom.Rate // The pools of tenants already have a consumer for each partition.
 	// The count for the overflow router is judged with one thread for each partition, which would understate a larger pool.
-	if !a.hasPools() && !a.sharesPartitions() {
+	if !a.hasPools() && !a.sharesPartitions() && !r.skipsRoom {
 		out.CarriedRate = counter{de.space}.capacityOf(r.candidate, a.partitions)
 	}
 	out.Consumers = de.groupSize(a)

@@ -123,6 +123,7 @@ func (o *planOptions) prepare(r *runner) error {
 	o.Review = hasCharts || r.writesReview()
 	o.OnePlan = hasCharts || o.steps
 	o.FullPlan = o.steps || r.out.Format == document.JSON
+	o.OnlyScreen = r.out.Format == document.Text && !r.out.Verbose
 	o.Redacted = r.out.Redacted
 	o.Output = r.out.Path
 	o.SavesPlan = r.out.Format == document.JSON && r.out.ToFile()

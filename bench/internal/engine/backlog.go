@@ -51,12 +51,13 @@ func FullFetch(k *sim.Kafka, r MeanRecord, rate float64) (records, wait float64)
 }
 
 // ClientsCanStall reports whether the settings of the clients could hold up a consumer that has enough capacity. That is so if
-// a full poll comes near max.poll.interval.ms, or if a full fetch is processed in little more than its round trip. It errs
+// a full poll comes near max.poll.interval.ms or the end of its locks, or if a full fetch is processed in little more than its round trip. It errs
 // towards true, so that it also holds for the keys with the largest records.
 func ClientsCanStall(k *sim.Kafka, r MeanRecord) bool {
 	const margin = 4
 	poll := float64(k.MaxPollRecords) * r.Seconds
 	fetch := r.within(min(k.PartitionFetchBytes, k.FetchBytes)) * r.Seconds / float64(max(1, k.Concurrency))
 	evicts := k.Concurrency == 0 && margin*poll > float64(k.MaxPollInterval)/float64(second)
-	return evicts || fetch < margin*fetchWaitDivisor*RoundTrip(k) || k.FetchMinBytes > batchHeaderBytes
+	expires := k.Share && margin*poll > float64(k.LockDuration)/float64(second)
+	return evicts || expires || fetch < margin*fetchWaitDivisor*RoundTrip(k) || k.FetchMinBytes > batchHeaderBytes
 }

@@ -100,18 +100,25 @@ var cases = map[string]struct {
 	"described":   {"keys=200", plan.Demand{PeakRate: 200, ConsumerRate: 100}},
 }
 
+// askCase returns the request of a case.
+func askCase(t *testing.T, name string) *Request {
+	t.Helper()
+	c, found := cases[name]
+	assert.Assert(t, found, name)
+	o := ask(t, c.path, c.demand)
+	if c.path == liveTopic {
+		o.Observe.Offer(30*time.Second, setup.FromFlag) // on the demo's own clock
+	}
+	return o
+}
+
 var pages = map[string]*ReviewPage{}
 
 // pageOf returns the plan of a case. The caller may change it.
 func pageOf(t *testing.T, name string) *ReviewPage {
 	t.Helper()
 	if pages[name] == nil {
-		c, found := cases[name]
-		assert.Assert(t, found, name)
-		o := ask(t, c.path, c.demand)
-		if c.path == liveTopic {
-			o.Observe.Offer(30*time.Second, setup.FromFlag) // on the demo's own clock
-		}
+		o := askCase(t, name)
 		o.Review = true
 		pages[name] = o.ReviewPage(run(t, o).Plan, "v1")
 	}

@@ -30,10 +30,11 @@ type Request struct {
 	Args    []string // the INPUT, if there is one
 	Brokers string   // their number, or a file that describes the topic; may be empty
 
-	Review   bool // also collect the evidence for a review and its charts
-	OnePlan  bool // the caller needs steps or charts, so a comparison of processing times will not do
-	FullPlan bool // the caller needs steps or a plan file, so the best of several keys gets its full plan
-	Redacted bool // the output has pseudonyms, so it cannot route keys
+	Review     bool // also collect the evidence for a review and its charts
+	OnePlan    bool // the caller needs steps or charts, so a comparison of processing times will not do
+	OnlyScreen bool // the caller shows only the ordinary screen, which has few figures for the other options
+	FullPlan   bool // the caller needs steps or a plan file, so the best of several keys gets its full plan
+	Redacted   bool // the output has pseudonyms, so it cannot route keys
 
 	// The steps of a plan refer to these.
 	Output    string // the output file; may be empty
@@ -123,6 +124,7 @@ func (o *Request) advise(ctx context.Context) (*Answer, error) {
 	if o.Live.Planned != nil && o.traffic.Keys.Len() == 1 && o.traffic.Keys.HasNull() {
 		return o.noPlan(&o.demand), nil
 	}
+	o.demand.Brief = o.OnlyScreen
 	advise := plan.Advise
 	if o.Review {
 		advise = plan.Review

@@ -1,0 +1,34 @@
+package plancmd
+
+import (
+	"maps"
+	"slices"
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
+	"github.com/keyspread/keyspread/reports/document"
+)
+
+// The ordinary screen saves the simulations that it would not show, so it must read like that of the whole plan.
+func TestOnlyScreenChangesNoWord(t *testing.T) {
+	saved := 0
+	for _, name := range slices.Sorted(maps.Keys(cases)) {
+		planned := func(onlyScreen bool) *File {
+			o := askCase(t, name)
+			o.OnlyScreen = onlyScreen
+			return run(t, o).Plan
+		}
+		brief, whole := planned(true), planned(false)
+		assert.Equal(t, cmdtest.Encode(t, document.Text, Screen(&PlanScreen{File: brief})),
+			cmdtest.Encode(t, document.Text, Screen(&PlanScreen{File: whole})), name)
+		assert.DeepEqual(t, brief.Plans[0].LatencyP99Seconds, whole.Plans[0].LatencyP99Seconds)
+		for _, p := range brief.Plans {
+			if p.Feasible && p.LatencyP99Seconds == nil {
+				saved++
+			}
+		}
+	}
+	assert.Check(t, saved > 0, "every option was simulated")
+}
