@@ -45,6 +45,9 @@ func (s *situation) limits(plan *Proposal) (metrics.Limits, error) {
 		Open: d.leavesOpen(a) && a.quotas == nil && plan.Containment == nil && !plan.LetsBurstsWait(),
 		Load: st.load,
 	}
+	if subject.Erratic && s.hasExactRates(a) && a.overflow == nil && a.quotas == nil && !plan.LetsBurstsWait() {
+		subject.LoadAtMost = s.ifPeaksCoincide()
+	}
 	if !math.IsInf(d.writeRate(), 1) && plan.Containment == nil {
 		subject.WriteTarget = d.Utilisation
 	}
@@ -62,6 +65,21 @@ func (s *situation) limits(plan *Proposal) (metrics.Limits, error) {
 		}
 	}
 	return list, err
+}
+
+// ifPeaksCoincide returns the utilisation of a group that has lost consumers, if all partitions had their peaks in one window.
+// That needs one pass over the rows for all sizes of the group, and the real utilisation needs one for each.
+func (s *situation) ifPeaksCoincide() func(lost int) float64 {
+	peaks := s.highestRates(s.alloc, s.alloc.eachPartition())
+	var key float64
+	if s.alloc.hasThreads() {
+		key = s.busiestKey(s.alloc)
+	}
+	return func(lost int) float64 {
+		a := s.withGroup(s.consumers-lost, s.alloc.threadsEach()).alloc
+		a.spare = false
+		return s.utilisationOf(a, slices.Max(keyload.ByOwner(peaks, s.owners(a))), key)
+	}
 }
 
 // asScheduled returns the rate at which the headroom or the schedule ends a group with the overflow router, if that is the same

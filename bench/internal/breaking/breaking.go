@@ -36,6 +36,9 @@ type Subject struct {
 	// Load returns the utilisation of the busiest consumer, of the busiest partition, or of the busiest consumer under an unlucky
 	// assignment. It must not fall as a factor of the change rises.
 	Load func(Change, metrics.Bottleneck) (float64, error)
+
+	// LoadAtMost, if set, returns a cheap upper bound for the Load of the busiest consumer once some consumers are lost.
+	LoadAtMost func(lost int) float64
 }
 
 // A Sender is a key or a tenant.
@@ -210,7 +213,11 @@ func (f *finder) ofConsumers() metrics.Limit {
 	lost := 0
 	at := func(level float64) *float64 {
 		passes := func(lost int) bool {
-			return lost == f.Consumers || f.load(Change{What: metrics.ConsumersLost, Lost: lost}, l.Bottleneck) > level*(1+roundingSlack)
+			if lost == f.Consumers {
+				return true
+			}
+			isSafe := lost > 0 && f.LoadAtMost != nil && f.LoadAtMost(lost) <= level
+			return !isSafe && f.load(Change{What: metrics.ConsumersLost, Lost: lost}, l.Bottleneck) > level*(1+roundingSlack)
 		}
 		// The steps double, because the limit is usually near. The last step is then halved until it is one consumer.
 		within := lost - 1

@@ -3,6 +3,7 @@ package breaking
 import (
 	"errors"
 	"math"
+	"slices"
 	"testing"
 
 	"gotest.tools/v3/assert"
@@ -100,6 +101,23 @@ func TestErraticGroupIsTriedAtEverySize(t *testing.T) {
 	assert.NilError(t, err)
 	lost, _ := limits.Find(metrics.ConsumersLost)
 	assert.Equal(t, *lost.Overload, 2.0)
+}
+
+func TestBoundSavesLoadsAndChangesNoLimit(t *testing.T) {
+	s := evenGroup()
+	s.Erratic = true
+	want, load, asked := rowsOf(t, s), s.Load, []int(nil)
+	s.LoadAtMost = func(lost int) float64 {
+		exact, err := load(Change{What: metrics.ConsumersLost, Lost: lost}, metrics.BusiestConsumer)
+		assert.NilError(t, err)
+		return 1.1 * exact
+	}
+	s.Load = func(c Change, b metrics.Bottleneck) (float64, error) {
+		asked = append(asked, c.Lost)
+		return load(c, b)
+	}
+	assert.DeepEqual(t, rowsOf(t, s), want)
+	assert.Check(t, !slices.Contains(asked, 1), asked)
 }
 
 func TestErrorEndsTheSearch(t *testing.T) {
