@@ -129,10 +129,14 @@ func (cf confirmer) remedies(ctx context.Context, choices []Choice, review bool)
 }
 
 // maySkip reports whether a remedy needs a simulation only if it could be recommended; see Demand.Brief. To contradict a
-// remedy within the target, a simulation would have to find a quarter more load, or a consumer that its client holds up.
+// remedy within the target, a simulation would have to find more load by chance, or a consumer that its client holds up.
 func (cf confirmer) maySkip(r *remedy) bool {
+	const slowRecord = 0.1 // seconds; if records take longer, a run can have so few that chance decides
 	d := cf.demand
-	if !d.Brief || r.candidate == nil || r.choice == Today || cf.suffices(r.candidate) || !cf.withinLimit(r.candidate) {
+	if !d.Brief || d.meanRecord().Seconds > slowRecord {
+		return false
+	}
+	if r.candidate == nil || r.choice == Today || cf.suffices(r.candidate) || !cf.withinLimit(r.candidate) {
 		return false
 	}
 	settings := polls{cf.model}.kafka(r.allocation)

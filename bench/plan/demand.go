@@ -219,9 +219,9 @@ type Demand struct {
 	MaxKeySets int `json:"-"`
 
 	// Brief saves the time for figures that only explain the options which are not recommended. Such an option is not simulated
-	// if it is within the target, and the settings of its clients leave no doubt. Overflow then has no Headroom.Rate and no
-	// CarriedRate either, unless more room could be a reason to prefer it. The recommendation is the same. Brief has no effect
-	// with a latency target, or in a [Review].
+	// if it is within the target, and fast records and the settings of its clients leave no doubt. Overflow has no Headroom.Rate
+	// and no CarriedRate, unless it is recommended or more room could be a reason to prefer it. The recommendation is the same.
+	// Brief has no effect with a latency target, or in a [Review].
 	Brief bool `json:"-"`
 }
 

@@ -7,9 +7,21 @@ import (
 
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/reports/document"
 )
+
+// With slow records, the simulation contradicts some options by chance, and the screen must not offer those.
+func TestOnlyScreenSimulatesSlowRecords(t *testing.T) {
+	o := ask(t, hotKey, plan.Demand{Partitions: 6, Consumers: 3, PeakRate: 0.04, ConsumerRate: 0.025, AllowReorder: true})
+	o.OnlyScreen = true
+	plans := run(t, o).Plan.Plans
+	assert.Assert(t, len(plans) > 1)
+	for _, p := range plans {
+		assert.Check(t, !p.Feasible || p.LatencyP99Seconds != nil, p.Choice)
+	}
+}
 
 // The ordinary screen saves the simulations that it would not show, so it must read like that of the whole plan.
 func TestOnlyScreenChangesNoWord(t *testing.T) {
