@@ -171,3 +171,21 @@ func TestPauseIsThatOfToday(t *testing.T) {
 	want := Cost{Overtaken: 5, Backlog: metrics.MinuteAtPeak, Times: Times{2, 4, 8}, PerHour: Times{120, 240, 480}}
 	assert.DeepEqual(t, lucky.From(today), want, rounding)
 }
+
+func TestWindowOfNullKeysCanBeSimulated(t *testing.T) {
+	var records []traffic.Record
+	for i := range int64(200) {
+		keyed := traffic.Record{Key: []byte{'a' + byte(i%5)}, Time: time.Unix(1e9+200*i, 0)}
+		records = append(records, keyed, traffic.Record{Time: time.Unix(1e9+5100+i/10, 0)})
+	}
+	recorded, err := traffic.FromRecords(slices.Values(records))
+	assert.NilError(t, err)
+	in, err := Read(recorded, partition.Topic{}.WithDefaults(), Options{})
+	assert.NilError(t, err)
+	load := New(in.Sample, in.PeakRate/in.Peak(), 0.01)
+	run, err := load.During(load.Windows[0])
+	assert.NilError(t, err)
+	all, _ := run.Keys.Total()
+	keyed := all - run.Keys.Records(load.Null)
+	assert.Check(t, 0 < keyed && keyed < all/1e6, "%d of %d records have a key", keyed, all)
+}

@@ -62,7 +62,15 @@ func (t *Traffic) During(w *Window) (_ *traffic.Traffic, err error) {
 	run := &traffic.Traffic{Keys: t.Table, Sizes: t.sizes}
 	if t.Bursty || t.Partial || t.weights != nil { // Otherwise every window has the shares of the input's own table.
 		const precision = 1e9 // A table holds whole records. With so many, rounding changes no share that matters.
+		// A run needs a key. If the window has only null keys, another keeps its few records beside their many.
+		standIn := -1
+		if t.Null >= 0 && t.LoadOf(t.Null, w).Rate >= w.Total()*(1-1/precision) {
+			standIn = (t.Null + 1) % t.Keys
+		}
 		run.Keys, err = Scaled(t.Table, func(key int, _ string) float64 {
+			if key == standIn && key != t.Null {
+				return 1
+			}
 			share := t.LoadOf(key, w).Rate / w.Total()
 			return precision * share * t.RecordSize / t.unit / max(1, t.of(t.Table.Records(key), t.Table.Bytes(key)))
 		})
