@@ -51,8 +51,8 @@ func FullFetch(k *sim.Kafka, r MeanRecord, rate float64) (records, wait float64)
 }
 
 // ClientsCanStall reports whether the settings of the clients could hold up a consumer that has enough capacity. That is so if
-// a full poll comes near max.poll.interval.ms or the end of its locks, or if a full fetch is processed in little more than its round trip. It errs
-// towards true, so that it also holds for the keys with the largest records.
+// a full poll comes near max.poll.interval.ms or the end of its locks, or if a full fetch is processed in little more than its
+// round trip. It errs towards true, so that it also holds for the keys with the largest records.
 func ClientsCanStall(k *sim.Kafka, r MeanRecord) bool {
 	const margin = 4
 	poll := float64(k.MaxPollRecords) * r.Seconds
