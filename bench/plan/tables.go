@@ -33,10 +33,11 @@ type Fit struct {
 // A fitting says how to make a table.
 type fitting struct {
 	Fit
-	choice   Choice
-	owners   owners // of the group
-	atMost   int    // see sizing.Fit
-	onlyReal bool   // the table ignores where generated keys are, and lists none
+	choice    Choice
+	owners    owners // of the group
+	atMost    int    // see sizing.Fit
+	onlyReal  bool   // the table ignores where generated keys are, and lists none
+	forWrites bool   // the table balances the partitions, because they reach their write limit before a consumer is full
 
 	capacityShare float64 // like LimitShare for a thread at 100%; 0 if no overload matters
 }
@@ -76,7 +77,7 @@ func (s space) fittings(choice Choice, a allocation) []fitting {
 	// If the table leaves a partition above its write limit, the partitions take the place of the consumers.
 	written := s.demand.writeLimit() / s.PeakRate()
 	if written < f.LimitShare*float64(f.Threads) && s.written(s.draft(a, f)) > s.demand.writeLimit() {
-		f.Consumers, f.owners = a.partitions, a.eachPartition()
+		f.Consumers, f.owners, f.forWrites = a.partitions, a.eachPartition(), true
 		f.Threads = ceil(written / f.LimitShare)
 		f.LimitShare = written / float64(f.Threads)
 		list = append(list, f)
