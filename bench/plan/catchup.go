@@ -125,22 +125,30 @@ func (b backlogs) backlogsByConsumer(a allocation) [][]backlog {
 
 // addKeys adds the rates that the top keys have in a window to their partitions. Any other key is too small to fill a buffer.
 func (b backlogs) addKeys(partitions []backlog, a allocation, window int) {
-	add := func(to []int, rate float64) {
-		for _, p := range to {
-			waiting := &partitions[p]
-			part := min(waiting.rate, rate/float64(len(to)))
-			waiting.largestKey = max(waiting.largestKey, part)
-			waiting.squaredKeys += part * part
+	add := func(p int, largest, squared float64) {
+		waiting := &partitions[p]
+		if largest > waiting.rate { // The router has given this partition less than an equal part.
+			largest, squared = waiting.rate, squared*square(waiting.rate/largest)
 		}
+		waiting.largestKey = max(waiting.largestKey, largest)
+		waiting.squaredKeys += squared
 	}
 	partitionsOf, diverted := a.router(b.Digests), b.divertedShares(partitions, a, window)
+	var largestMoved, squaredMoved float64 // on each partition, because the router divides all keys among the same ones
 	for _, k := range b.Top {
 		own, rate := partitionsOf(k.Key), k.Rates[window]
 		moved := diverted(own[0], rate) * rate
-		add(own, rate-moved)
-		if moved > 0 {
-			add(a.hashed, moved)
+		part := (rate - moved) / float64(len(own))
+		for _, p := range own {
+			add(p, part, square(part))
 		}
+		if moved > 0 {
+			part = moved / float64(len(a.hashed))
+			largestMoved, squaredMoved = max(largestMoved, part), squaredMoved+square(part)
+		}
+	}
+	for _, p := range a.hashed {
+		add(p, largestMoved, squaredMoved)
 	}
 }
 

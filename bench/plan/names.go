@@ -179,7 +179,11 @@ func (t *estimate) setup(a allocation) keysets.Setup {
 
 // keySetRouting returns the routing of an allocation under its key set, which must not be nil.
 func (t *estimate) keySetRouting(a allocation) *keyload.Routing {
-	r := &keyload.Routing{Parts: make([]keyload.Part, 0, len(a.keySet.partitions)), Small: a.keySet.small, Unkeyed: t.unkeyed(a)}
+	parts := 0
+	for _, partitions := range a.keySet.partitions {
+		parts += len(partitions)
+	}
+	r := &keyload.Routing{Parts: make([]keyload.Part, 0, parts), Small: a.keySet.small, Unkeyed: t.unkeyed(a)}
 	for position, partitions := range a.keySet.partitions {
 		r.Add(position, partitions...)
 	}

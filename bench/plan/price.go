@@ -71,7 +71,8 @@ func (p pricer) fits(c *candidate) bool {
 // the first call, because most candidates are rejected before they need it. Rates are in the unit of the demand.
 type figures struct {
 	pricer
-	largestKey float64 // the highest rate that one key sends to one partition; 0 if the key can use several threads
+	largestKey float64          // the highest rate that one key sends to one partition; 0 if the key can use several threads
+	pooledKeys map[bool]float64 // caches keyOf, by allocation.sharesPartitions
 
 	placed          func() allocation // see ranker.typical
 	consumerAtLeast func() float64    // lower bound for the rate of the busiest consumer
@@ -95,6 +96,7 @@ func (p pricer) figures(choice Choice, a allocation) *figures {
 	f := &figures{
 		pricer:          p,
 		placed:          placed,
+		pooledKeys:      map[bool]float64{},
 		consumerAtLeast: sync.OnceValue(func() float64 { return p.consumerAtLeast(a) }),
 		consumer:        sync.OnceValue(func() float64 { return p.busiestConsumer(placed()) }),
 		unluckyAtLeast:  sync.OnceValue(func() float64 { return p.unluckyAtLeast(a) }),
@@ -156,15 +158,23 @@ func (f *figures) complete(c *candidate) {
 func (f *figures) setLoads(c *candidate) {
 	placed := f.placed()
 	c.keySet, c.table, c.isolation, c.hashed = placed.keySet, placed.table, placed.isolation, placed.hashed
-	key := f.largestKey
-	// A key that the router leaves on a partition still has only one thread there, however many the consumer has.
-	if c.overflow != nil && c.hasThreads() {
-		key = f.busiestKey(c.allocation)
-	}
-	c.utilisation = f.utilisationOf(c.allocation, f.consumer(), key)
+	c.utilisation = f.utilisationOf(c.allocation, f.consumer(), f.keyOf(c.allocation))
 	c.unlucky = f.utilisationOf(c.allocation, f.unlucky(), 0)
 	c.written = f.written()
 	c.slowdown = backlogs{f.model}.slowdown(c.allocation)
+}
+
+// keyOf returns the highest rate that one key sends to one thread of an allocation, which has its key set.
+func (f *figures) keyOf(a allocation) float64 {
+	// A key that the router leaves on a partition still has only one thread there, however many the consumer has.
+	if a.overflow == nil || !a.hasThreads() {
+		return f.largestKey
+	}
+	shares := a.sharesPartitions()
+	if _, known := f.pooledKeys[shares]; !known {
+		f.pooledKeys[shares] = f.busiestKey(a)
+	}
+	return f.pooledKeys[shares]
 }
 
 // loadsOf is like judge, but leaves out the trials and the cost.
