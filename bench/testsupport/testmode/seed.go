@@ -4,6 +4,7 @@ import (
 	"flag"
 	"math/rand/v2"
 	"os"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -16,6 +17,10 @@ import (
 func init() {
 	testrun.Quick = Quick
 	testrun.Seed = Seed
+	// A test binary samples allocations in case it must write a profile, and every garbage collection then walks those samples.
+	if !slices.ContainsFunc(os.Args, func(arg string) bool { return strings.HasPrefix(arg, "-test.memprofile") }) {
+		runtime.MemProfileRate = 0
+	}
 	setRapidDefault("seed", "1")
 	// With -short, rapid makes its runs smaller by itself. The flags are not parsed yet.
 	short := slices.Contains(os.Args, "-test.short") || slices.Contains(os.Args, "-test.short=true")
