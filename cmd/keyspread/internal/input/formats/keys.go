@@ -126,10 +126,20 @@ func hasControl(text []byte) bool {
 // non-empty lines do.
 func (s sample) find(percent int, match func(line []byte) bool) []byte {
 	lines := slices.DeleteFunc(slices.Collect(s.lines()), func(line []byte) bool { return len(line) == 0 })
-	if matches := countFunc(lines, match); matches == 0 || matches*100 < len(lines)*percent {
+	needed := max(1, (len(lines)*percent+99)/100)
+	var first []byte
+	for i := 0; needed > 0 && needed <= len(lines)-i; i++ {
+		if !match(lines[i]) {
+			continue
+		}
+		if needed--; first == nil {
+			first = lines[i]
+		}
+	}
+	if needed > 0 {
 		return nil
 	}
-	return lines[slices.IndexFunc(lines, match)]
+	return first
 }
 
 // errorAt returns an error about a line of the sample, without the input's name.
