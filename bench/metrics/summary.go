@@ -112,7 +112,7 @@ var Table = []Metric{
 	{"bytes", "bytes", units.KindBytes, Neutral,
 		"Bytes written to the topic; 0 if record sizes are unknown."},
 	{"keys", "keys", units.KindCount, Neutral,
-		"Distinct keys, or users or tenants if workload.order selects them."},
+		"Distinct keys in the run, or users or tenants if workload.order selects them. Small keys that a large input has merged count as one."},
 	{"tenants", "tenants", units.KindCount, Neutral,
 		"Number of tenants."},
 
