@@ -93,12 +93,7 @@ func workloadOf(source string, t *traffic.Traffic) Workload {
 	case t.Replays():
 		w.Replay = &ReplaySpec{Trace: source, Speed: t.Speed}
 	case t.Users.Count > 0:
-		w.Users, w.TopKey = populationOf(t.Users)
-		w.Tenants, w.TopTenant = populationOf(t.Tenants)
-		if t.Users.EqualOthers || t.Tenants.EqualOthers {
-			w.Others = equalOthers
-		}
-		w.Key, w.Order = t.Key, t.Order
+		w.setUsers(t)
 	default:
 		w.Profile = source
 	}
@@ -106,6 +101,24 @@ func workloadOf(source string, t *traffic.Traffic) Workload {
 		w.Sizes = FixedSize(int64(size))
 	}
 	return w
+}
+
+func (w *Workload) setUsers(t *traffic.Traffic) {
+	w.Users, w.TopKey = populationOf(t.Users)
+	w.Tenants, w.TopTenant = populationOf(t.Tenants)
+	if t.Users.EqualOthers || t.Tenants.EqualOthers {
+		w.Others = equalOthers
+	}
+	w.Key, w.Order = t.Key, t.Order
+}
+
+// DescribeUsers makes a scenario from [Build] name the distribution of generated keys, if it has a table of them. Millions of keys
+// run faster as a table that merges the smallest, but no file can refer to that table, and it has no distribution to override.
+func (s *Scenario) DescribeUsers() {
+	if o := s.builtFrom.Traffic.Origin; s.Workload.Profile != "" && o != nil && o.IsPlain() {
+		s.Workload.Profile, s.recorded = "", nil
+		s.Workload.setUsers(&o.Traffic)
+	}
 }
 
 // ListStandard gives a scenario from [Build] the usual strategies, for a file that is to list them.

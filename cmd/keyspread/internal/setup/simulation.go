@@ -41,6 +41,9 @@ func (s *Setup) Scenario(ctx context.Context) (*scenario.Scenario, error) {
 	if !s.Window.Known() && slices.ContainsFunc([]string{"workload.arrivals", "workload.hot", "workload.trends"}, o.Overrides) {
 		sc.Workload.Peak = 0 // The default of a scenario follows the shortest burst, and so does not average that away.
 	}
+	if s.Plan == nil && (o.Overrides("workload.users.distribution") || o.Overrides("workload.tenants.distribution")) {
+		sc.DescribeUsers()
+	}
 	if err := sc.Override(o); err != nil {
 		return nil, input.ConfigError(err)
 	}

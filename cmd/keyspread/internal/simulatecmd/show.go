@@ -62,6 +62,7 @@ func equivalent(ctx context.Context, s *setup.Setup, output string, flags []stri
 	if err != nil {
 		return "", err
 	}
+	sc.DescribeUsers()
 	path, err := s.Source.RelativeTo(output)
 	if err != nil {
 		return "", exit.Usagef("--show: %w", err)
