@@ -128,6 +128,7 @@ func (s sample) find(percent int, match func(line []byte) bool) []byte {
 	lines := slices.DeleteFunc(slices.Collect(s.lines()), func(line []byte) bool { return len(line) == 0 })
 	needed := max(1, (len(lines)*percent+99)/100)
 	var first []byte
+	// Patterns are slow, so stop once enough lines match, or too few are left.
 	for i := 0; needed > 0 && needed <= len(lines)-i; i++ {
 		if !match(lines[i]) {
 			continue
