@@ -79,6 +79,9 @@ func (c calculator) fillMedians(r *Result) *calculation {
 	if c.throttle.holdsBack() { // The study has left out the quota, whose rates fit only the simulated key set.
 		return nil
 	}
+	if m.diverted != nil {
+		r.DivertedShare = m.diverted
+	}
 	if m.imbalance != nil {
 		c.balance.setImbalance(r, *m.imbalance)
 	}

@@ -63,7 +63,7 @@ func (d *deployment) startProducers(spec replicationSpec, info strategy.StreamIn
 		d.producers.phases = append(d.producers.phases, phase{from: slices.Min(seen), seenBy: seen, partitions: c.Partitions})
 	}
 
-	compare := !spec.onlyRoutes && shouldDiffer(d.strategy)
+	compare := (!spec.onlyRoutes || diverts(d.strategy)) && shouldDiffer(d.strategy)
 	if diverts(d.strategy) {
 		d.producers.diverted = &diversions{keys: map[int32]struct{}{}}
 	}

@@ -41,6 +41,7 @@ type medians struct {
 	cost      *keyload.Cost    // nil if partitions are added, because the simulation then shows the cost of that change
 	today     *keysets.Today   // set if the cost comes from the simulation, but must start from the backlog of all other strategies
 	split     *float64         // nil unless the router decides at run time which keys it splits
+	diverted  *float64         // the mean share of the records; nil unless the strategy is a [strategy.Diverter]
 }
 
 // renames reports whether a replication's strategy is evaluated over key sets, instead of with the keys' original names.
@@ -349,7 +350,7 @@ func (st *study) route(ctx context.Context) (*medians, error) {
 	}
 	var balances []keyload.Balance
 	var costs []keyload.Cost
-	var splits []float64
+	var splits, diverted []float64
 	var outcomes []keyload.Outcome
 	for _, m := range sample {
 		routed, err := deployRoutes(st.spec, st.under(m), nil)
@@ -366,6 +367,9 @@ func (st *study) route(ctx context.Context) (*medians, error) {
 		if routed.producers.keys.adapts() { // The router splits the keys that it moves, and those are a mean too.
 			splits = append(splits, routed.producers.keys.splitShare(st.Traffic))
 		}
+		if routed.producers.diverted != nil {
+			diverted = append(diverted, routed.producers.diverted.share())
+		}
 	}
 	summary := keysets.Summarise(balances)
 	m, typical := &medians{keySets: len(sample), outcomes: keyload.Sorted(outcomes)}, summary.Nearest[0]
@@ -375,6 +379,9 @@ func (st *study) route(ctx context.Context) (*medians, error) {
 	}
 	if splits != nil {
 		m.split = new(stat.Mean(splits, nil))
+	}
+	if diverted != nil {
+		m.diverted = new(stat.Mean(diverted, nil))
 	}
 	// The ordering loss of an observed router includes test records, and so does not show which of the runs is typical.
 	if splits != nil && !d.producers.observes() {

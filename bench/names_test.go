@@ -261,3 +261,33 @@ func TestBoundAllowsForFasterConsumers(t *testing.T) {
 	results := runOnce(t, e)
 	assert.Check(t, scalar.EqualWithinRel(results[0].Bound.Utilisation, 0.5, 1e-9), results[0].Bound)
 }
+
+// Which large keys share a partition decides how much overflow diverts, so the share under one key set would be luck.
+func TestDivertedShareIsAMeanOverKeySets(t *testing.T) {
+	testmode.Sequential(t)
+	var shares []float64
+	for _, keys := range []int{2000, 2100, 2200, 2300, 2400, 2500} {
+		e := description{keys: keys, exponent: 1.2, partitions: 12, consumers: 12, threads: 1}.experiment(&strategy.Overflow{})
+		e.Traffic.Duration = 30 * time.Second
+		results, err := bench.Runner{MaxTimings: 1}.Run(t.Context(), e)
+		assert.NilError(t, err)
+		shares = append(shares, *results[0].DivertedShare)
+	}
+	assert.Check(t, slices.Min(shares) > 0.1 && slices.Max(shares)-slices.Min(shares) < 0.025, "%.3f", shares)
+}
+
+func TestMergedKeysAreCountedAsSent(t *testing.T) {
+	testmode.Sequential(t)
+	e := description{keys: 1_100_000, exponent: 1.05, partitions: 12, consumers: 12, threads: 1}.experiment(&strategy.KeyHash{})
+	e.Traffic.Duration = time.Minute
+	merged := *e
+	var err error
+	merged.Traffic, err = e.Traffic.Counted(e.Topic, 0, traffic.HeavyKeys)
+	assert.NilError(t, err)
+	assert.Assert(t, merged.Traffic.Keys.Sampling() != nil)
+	merged.Traffic = &traffic.Traffic{Keys: merged.Traffic.Keys, Rate: e.Traffic.Rate, Duration: e.Traffic.Duration}
+	results, err := bench.Runner{MaxTimings: 1, KeepNames: true}.Run(t.Context(), e, &merged)
+	assert.NilError(t, err)
+	want, got := float64(results[0].Keys), float64(results[1].Keys)
+	assert.Check(t, scalar.EqualWithinRel(got, want, 0.02), "got %g keys, want %g", got, want)
+}

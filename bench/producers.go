@@ -43,6 +43,8 @@ type diversions struct {
 	keys           map[int32]struct{}
 }
 
+func (d *diversions) share() float64 { return float64(d.records) / float64(max(d.total, 1)) }
+
 func (d *diversions) add(keys, slots, clientSlots []int32) {
 	d.total += int64(len(keys))
 	for i, key := range keys {

@@ -157,7 +157,7 @@ func newResult(d *deployment, basis string) *Result {
 	r.Producers = max(1, d.experiment.Traffic.Producers)
 	r.Tenants = len(d.stream.Tenants())
 	if diverted := d.producers.diverted; diverted != nil {
-		r.DivertedShare = new(float64(diverted.records) / float64(max(diverted.total, 1)))
+		r.DivertedShare = new(diverted.share())
 		r.DivertedKeys = new(len(diverted.keys))
 	}
 	return r

@@ -112,7 +112,7 @@ var Table = []Metric{
 	{"bytes", "bytes", units.KindBytes, Neutral,
 		"Bytes written to the topic; 0 if record sizes are unknown."},
 	{"keys", "keys", units.KindCount, Neutral,
-		"Distinct keys in the run, or users or tenants if workload.order selects them. Small keys that a large input has merged count as one."},
+		"Distinct keys in the run, or users or tenants if workload.order selects them. It is an estimate for a very large description, and can be too low for a sampled trace."},
 	{"tenants", "tenants", units.KindCount, Neutral,
 		"Number of tenants."},
 
@@ -169,7 +169,7 @@ var Table = []Metric{
 		"Records still waiting for quota when the simulation ends."},
 
 	{"divertedShare", "diverted", units.KindShare, LowerIsBetter,
-		"Share of the records that the overflow strategy sends away from their key's partition."},
+		"Share of the records that the overflow strategy sends away from their key's partition. For generated keys, it is the mean over their sets."},
 	{"divertedKeys", "diverted keys", units.KindCount, LowerIsBetter,
 		"Keys with at least one diverted record."},
 
