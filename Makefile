@@ -45,10 +45,10 @@ SYNCHRONISED = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {
 KAFKA_TIMED = ./cmd/keyspread/internal/kafka/fidelity ./cmd/keyspread/internal/simulatecmd/verify
 KAFKA_TEST = $(GO_TEST) -tags kafka -count 1 -timeout 20m
 
-.PHONY: help demo build dist jar image test test-random test-long test-nightly test-kafka kafka-timed kafka-others \
-	kafka-payments race race-build race-nightly fuzz bench speed results measure-dedup test-platforms test-release test-image \
-	test-spark test-browser fidelity record-lag bench-memory bench-ci bench-nightly bench-check speed-commands vectors \
-	golden lint
+.PHONY: help demo build dist jar image test test-random test-long test-nightly test-kafka kafka-loop kafka-waiting \
+	kafka-timed kafka-others kafka-payments race race-build race-nightly fuzz bench speed results measure-dedup test-platforms \
+	test-release test-image test-spark test-browser fidelity record-lag bench-memory bench-ci bench-nightly bench-check \
+	speed-commands vectors golden lint
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -128,12 +128,19 @@ test-image: image ## check that the image reports its version, and can write a r
 	$(DOCKER) run --rm $(IMAGE):$(VERSION) --version | grep -Fx 'keyspread version $(VERSION)'
 	$(DOCKER) run --rm $(IMAGE):$(VERSION) plan kafka://demo/orders -o review.html
 
-# These tests mostly wait, so three groups of them run side by side on one broker.
 test-kafka: ## run the tests against Apache Kafka; needs JDK 25, Maven 3.10, Python 3.15, OpenSSL, Redis and Postgres
-	$(GO) run ./bench/testsupport/servertest/withkafka $(MAKE) --no-print-directory -k -j 3 kafka-timed kafka-others kafka-payments
+	$(GO) run ./bench/testsupport/servertest/withkafka $(MAKE) --no-print-directory -k -j 1 kafka-loop kafka-waiting
+
+# This test runs about ten JVMs, which fill two cores. Beside it, a broker at a lower priority needs minutes to start.
+kafka-loop:
+	$(KAFKA_TEST) -run '^TestKafkaLoop$$' ./cmd/keyspread/internal/kafka/fidelity
+
+# The other tests mostly wait, so three groups of them run side by side on one broker.
+kafka-waiting:
+	$(MAKE) --no-print-directory -k -j 3 kafka-timed kafka-others kafka-payments
 
 kafka-timed:
-	$(KAFKA_TEST) -p 1 -run '^TestKafka' $(KAFKA_TIMED)
+	$(KAFKA_TEST) -p 1 -run '^TestKafka' -skip '^TestKafkaLoop$$' $(KAFKA_TIMED)
 
 kafka-others:
 	nice -n 5 $(KAFKA_TEST) -p 2 -run '^TestKafka' \

@@ -51,6 +51,7 @@ log.dirs=data
 log.cleaner.dedupe.buffer.size=4194304
 broker.heartbeat.interval.ms=500
 broker.session.timeout.ms=5000
+initial.broker.registration.timeout.ms=480000
 group.initial.rebalance.delay.ms=0
 offsets.topic.num.partitions=1
 offsets.topic.replication.factor=%[3]d

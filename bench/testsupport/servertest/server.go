@@ -15,8 +15,9 @@ import (
 )
 
 const (
-	// startTimeout allows for crash recovery on a busy machine. Beside the other crash tests, Kafka has needed over 90 s.
-	startTimeout = 3 * time.Minute
+	// startTimeout only ends a hang, because a server that exits fails its test at once. Kafka needs about 8 s of
+	// processor time to start, and can get as little as 3% of a core beside other tests.
+	startTimeout = 8 * time.Minute
 	// stopTimeout is the wait for a graceful shutdown before SIGKILL.
 	stopTimeout = 15 * time.Second
 	// logShown is the number of log bytes shown when a test fails.
