@@ -86,3 +86,21 @@ func TestTodayCanHaveThreads(t *testing.T) {
 	assert.NilError(t, err)
 	assert.Check(t, a.Faster.Threads == 11 && a.Plans[0].Threads >= 8, summary(a))
 }
+
+// The loads of merged keys are exact, so unlike those of a sample, they need no margin.
+func TestMergedKeysGetThePlanOfSingleKeys(t *testing.T) {
+	testmode.Sequential(t)
+	space, err := traffic.ParseKeySpace("keys=400k,top-key=3%")
+	assert.NilError(t, err)
+	count := func(detail traffic.Detail) *plan.Count {
+		drawn, err := space.Traffic(1, detail)
+		assert.NilError(t, err)
+		assert.Assert(t, (drawn.Keys.Sampling() != nil) == (detail == traffic.HeavyKeys))
+		a, err := adviseBriefly(t.Context(), drawn, java(t), plan.Demand{PeakRate: 30_000, ConsumerRate: 1000, Choice: plan.NoKey})
+		assert.NilError(t, err)
+		return a.Count
+	}
+	want, got := count(traffic.EveryKey), count(traffic.HeavyKeys)
+	assert.Check(t, want.SmallerRate > 0 && got.Smaller == want.Smaller)
+	assert.Check(t, scalar.EqualWithinRel(got.SmallerRate, want.SmallerRate, 0.005), "got %g, want %g", got.SmallerRate, want.SmallerRate)
+}

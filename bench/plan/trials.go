@@ -116,7 +116,7 @@ func (t *estimate) newTrials() *trials {
 		case !t.Digests.Rule(key).Decides():
 		case t.Origin.HasGeneratedKeys() && t.Sampled != nil:
 			// The key stands for several of its own size, which are hashed one by one.
-			own := l.Rate * (1 - float64(t.Sampled.Extra[key].Records)/float64(t.Table.Records(key)))
+			own := l.Rate - l.Unseen
 			steadySquares += l.Rate * own
 			steadyCubes += l.Rate * square(own)
 		default:

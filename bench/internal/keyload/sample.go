@@ -424,9 +424,9 @@ func (s *Sample) load(r *traffic.Row) Load {
 	if s.singles { // One slow record that counts as 200 is no more evidence of a hot key than one large record is.
 		l.Variance = x * x
 	}
-	if s.Sampled != nil {
+	if s.Sampled != nil && !s.Origin.HasGeneratedKeys() {
 		// A sampled key carries the load of omitted keys, which really goes to other partitions. The added variance
-		// also makes the key rare, which keeps it out of routing tables.
+		// also makes the key rare, which keeps it out of routing tables. Generated keys are merged without any error.
 		l.Variance += x * s.Weight(int(r.Key)) * s.of(s.Sampled.Extra[r.Key].Records, s.Sampled.Extra[r.Key].Bytes)
 	}
 	return l

@@ -258,8 +258,12 @@ func (t *Traffic) discountRareKeys(limit float64) (sum Load) {
 			variance += l.Variance
 		}
 	}
+	merged := t.Sampled != nil && t.Origin.HasGeneratedKeys()
 	for key, l := range t.Steady {
-		if rare(l) {
+		switch {
+		case merged && t.Sampled.Extra[key].Records > 0: // That part belongs to the keys that were merged into this one.
+			t.Steady[key].Unseen = l.Rate * float64(t.Sampled.Extra[key].Records) / float64(t.Table.Records(key))
+		case rare(l):
 			t.Steady[key].Unseen = l.Rate * (1 - math.Sqrt(max(keptSquare, 1-variance/squares)))
 		}
 		sum.add(t.Steady[key], 1)
