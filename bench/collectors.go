@@ -32,7 +32,7 @@ func newCollectors(spec replicationSpec, d *deployment, throttle *throttle) coll
 	}
 	c.balance = newBalanceCollector(d, createdAt)
 	c.latency = newLatencyCollector(&d.config, slots, spec.Warmup)
-	c.order = newOrderCollector(d.stream, slots, mayReorder(d))
+	c.order = newOrderCollector(d, slots, mayReorder(d))
 	c.changes = newChangeCollector(&d.config, spec.Experiment)
 	d.producers.keys = newKeyTracker(d)
 	if d.producers.quota != nil {
@@ -45,7 +45,7 @@ func (c collectors) observers() (list []engine.Observer) {
 	if c.tenants != nil {
 		list = append(list, c.tenants.loads)
 	}
-	list = append(list, c.latency.latency, c.latency.throughput, c.balance.loads, c.latency.lag, c.order.order, c.balance.keyLoads)
+	list = append(list, c.latency.latency, c.latency.throughput, c.balance.loads, c.latency.lag, c.order, c.balance.keyLoads)
 	for _, stats := range c.changes.stats {
 		list = append(list, stats)
 	}

@@ -51,7 +51,7 @@ func Evaluate(ctx context.Context, e *Experiment, m *Measurement) (_ *Result, er
 	// Real consumers may reorder any key and any partition.
 	c := &t.collectors
 	c.latency.lag.Unordered()
-	c.order = newOrderCollector(d.stream, len(c.balance.createdAt), nil)
+	c.order = newOrderCollector(d, len(c.balance.createdAt), nil)
 
 	replay := newReplay(m, c)
 	// A measurement has only times and slots. Generating the traffic again supplies each record's key and tenant.
@@ -96,7 +96,7 @@ func newReplay(m *Measurement, c *collectors) *replay {
 	r := &replay{
 		measurement: m,
 		ofAll:       []engine.Observer{c.balance.loads, c.balance.keyLoads},
-		ofProcessed: []engine.Observer{c.latency.latency, c.latency.lag, c.order.order},
+		ofProcessed: []engine.Observer{c.latency.latency, c.latency.lag, c.order},
 	}
 	if c.tenants != nil {
 		r.ofProcessed = append(r.ofProcessed, c.tenants.loads)

@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"math"
 	"slices"
 
 	"gonum.org/v1/gonum/floats/scalar"
@@ -19,7 +18,7 @@ type trafficFacts struct {
 	stream     *sharedStream
 }
 
-// fill sets the fields of r from LargestKeys to Speeds, which only charts use, and completes its count of keys.
+// fill sets the fields of r from LargestKeys to Speeds, which only charts use.
 func (f trafficFacts) fill(r *Result) {
 	e, load := f.experiment, f.stream.load(f.experiment, nil)
 	for _, k := range load.LargestKeys(largestListed) {
@@ -28,7 +27,6 @@ func (f trafficFacts) fill(r *Result) {
 	r.LargestTenants = f.largestTenants(load)
 	r.HotKeyCount = len(f.stream.hotKeys(e))
 	r.DistinctKeys = f.distinctKeys()
-	r.Keys += f.mergedKeysSent()
 	r.GeneratedKeys = f.stream.isGenerated != nil
 	r.PeakRate = units.Rate{PerSecond: f.peakRate(load), Bytes: e.Group.Service.PerByte}
 	r.ThreadRate = units.Rate{PerSecond: asStated(e.threadRate()), Bytes: e.Group.Service.PerByte}
@@ -97,23 +95,6 @@ func (f trafficFacts) distinctKeys() int {
 		table = e.recording().Table
 	}
 	return keys + table.Distinct() - table.Len()
-}
-
-// mergedKeysSent estimates the keys that a run misses in its count, because one entry of its table represents several small keys.
-func (f trafficFacts) mergedKeysSent() int {
-	t := f.experiment.Traffic
-	if t.Keys == nil || t.Keys.Sampling() == nil || t.Replays() || t.KeyedBy() != traffic.ByUser || f.stream.Entities() > 0 {
-		return 0
-	}
-	// Arrivals are random, so a key that expects λ records has one or more with the chance 1 − exp(−λ).
-	seen := func(records float64) float64 { return -math.Expm1(-records) }
-	total, _ := t.Keys.Total()
-	scale, missed := t.Rate*t.Duration.Seconds()*(1-t.NullShare)/float64(total), 0.0
-	for entry := range t.Keys.Len() {
-		keys, records := float64(t.Keys.Represents(entry)), scale*float64(t.Keys.Records(entry))
-		missed += keys*seen(records/keys) - seen(records)
-	}
-	return int(math.Round(missed))
 }
 
 // peakRate returns the rate of the topic in its busiest window. If the run simulates a quieter window of a recording, because

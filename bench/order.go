@@ -7,21 +7,45 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/routers"
 )
 
 // An orderCollector measures reordering within each key, user or tenant.
 type orderCollector struct {
-	stream *sharedStream
-	order  *collect.Order
+	stream  *sharedStream
+	order   *collect.Order
+	members keyMembers
+	merged  *traffic.Traffic // nil unless a key can stand for several
 }
 
 // newOrderCollector tracks only the keys that mayReorder accepts, or all if it is nil.
-func newOrderCollector(stream *sharedStream, slots int, mayReorder func(key int) bool) *orderCollector {
-	entities := cmp.Or(stream.Entities(), stream.keys.Len())
-	return &orderCollector{stream: stream, order: collect.NewOrder(entities, slots, mayReorder)}
+func newOrderCollector(d *deployment, slots int, mayReorder func(key int) bool) *orderCollector {
+	c := &orderCollector{stream: d.stream}
+	if t := d.experiment.Traffic; hasMergedKeys(t, d.stream) {
+		c.merged, c.members = t, newKeyMembers(d.stream.keys.Len(), t.Keys, mayReorder)
+	}
+	entities, tracked := cmp.Or(d.stream.Entities(), d.stream.keys.Len()), mayReorder
+	if mayReorder != nil && c.members.further() > 0 {
+		tracked = func(entity int) bool { return entity >= entities || mayReorder(entity) }
+	}
+	c.order = collect.NewOrder(entities+c.members.further(), slots, tracked)
+	return c
 }
+
+// Arrive implements engine.Observer.
+func (c *orderCollector) Arrive(b *routers.Batch, slots []int32, begun, done []int64) {
+	c.order.Arrive(c.members.label(b), slots, begun, done)
+}
+
+// Resolve implements engine.Observer.
+func (c *orderCollector) Resolve(b *routers.Batch, slots []int32, begun, done []int64) {
+	c.order.Resolve(c.members.label(b), slots, begun, done)
+}
+
+// Finish implements engine.Observer.
+func (c *orderCollector) Finish() { c.order.Finish() }
 
 // mayReorder returns a function that reports whether a deployment can reorder a key's records, or nil if it can reorder
 // those of any key.
@@ -61,6 +85,9 @@ func (c *orderCollector) fill(r *Result) {
 	r.ResequencerMaxSeconds = seconds(o.DelayMax())
 
 	fanout := o.Fanout()
+	if c.merged != nil {
+		fanout.Entities = max(fanout.Split, c.members.keysSent(c.merged, fanout.Entities))
+	}
 	r.Keys = fanout.Entities
 	r.FanOutMax = fanout.Max
 	r.FanOutMean = fanout.MeanOfAll()
@@ -80,7 +107,7 @@ func (c *orderCollector) entityName(i int) partition.Name {
 	if c.stream.Entities() > 0 {
 		return partition.KeyName(c.stream.EntityName(i))
 	}
-	return c.stream.keyName(i)
+	return c.stream.keyName(c.members.keyOf(i))
 }
 
 // A changeCollector measures what each [Change] costs.
