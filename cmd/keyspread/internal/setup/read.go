@@ -146,6 +146,9 @@ func (s *Setup) readingOptions(o *input.Options) {
 	} else {
 		o.Seed, o.Generated.OverridesSeed = s.Seed.V, s.Seed.Stated()
 	}
+	if s.Purpose == Generating { // A merged key would get the records of all the keys that it stands for.
+		o.Generated.Detail = traffic.EveryKey
+	}
 	if s.Window.Stated() {
 		o.Generated.Peak = s.Window.V
 	}

@@ -174,6 +174,12 @@ func (s *Setup) ofInput(ctx context.Context) (*scenario.Scenario, error) {
 
 // ofPlan returns the scenario for a saved plan.
 func (s *Setup) ofPlan(ctx context.Context) (*scenario.Scenario, error) {
+	if space, err := traffic.ParseKeySpace(s.Source.Path); err == nil && s.Purpose == Generating && s.Source.Kind == input.Description {
+		const bytesPerKey = 170 // Every key is in the plan's table of rates, and in that of the stream.
+		if err := s.Reader.CheckKeyCount(s.Source.Path, space.KeyCount, bytesPerKey); err != nil {
+			return nil, fmt.Errorf("generate lists every key of %w", err)
+		}
+	}
 	if err := s.Read(ctx); err != nil {
 		return nil, err
 	}
