@@ -60,10 +60,11 @@ type Detail int
 const (
 	// EveryKey lists every key that has records, which takes about 50 bytes for each.
 	EveryKey Detail = iota
-	// HeavyKeys is the same as EveryKey for up to a million keys. Beyond that, it merges small keys of the same tenant into
-	// one key that carries their combined load, as [keytable.Sampling] describes. A simulation then needs no more time or
-	// memory for 100 million keys than for one million. Merging makes the partitions look slightly less even: the standard
-	// deviation of a partition's load grows by at most 5%, or by that of a million equal keys.
+	// HeavyKeys is the same as EveryKey for up to 200,000 keys. Beyond that, it merges small keys of the same tenant into
+	// one key that carries their combined load, as [keytable.Sampling] describes. Up to a million keys, it does so only if that
+	// halves the table. A simulation then needs no more time or memory for 100 million keys than for one million. Merging
+	// makes the partitions look slightly less even: the standard deviation of a partition's load grows by at most 5%, or by
+	// that of a million equal keys.
 	HeavyKeys
 )
 
@@ -374,14 +375,30 @@ type weightedKeys struct {
 	index map[int32]int
 }
 
-// exactKeys is the most keys that [HeavyKeys] lists in full. A plan for so many takes a few seconds and 400 MB. A
-// higher limit would be exact for more inputs, at a cost in time and memory.
-const exactKeys = 1_000_000
+const (
+	// exactKeys is the most keys that [HeavyKeys] lists in full. A plan for so many takes a few seconds and 400 MB. A
+	// higher limit would be exact for more inputs, at a cost in time and memory.
+	exactKeys = 1_000_000
+	// unmergedKeys is the most keys that it always lists in full. Merging leaves about half as many, so it would save little.
+	unmergedKeys = 200_000
+)
 
 // A mergedKey is a key of a table, whose weight includes that of the small keys that were merged into it.
 type mergedKey struct {
 	key    int32
 	weight float64
+}
+
+// merged returns the keys of a table with some detail, or nil if that lists every key.
+func (k weightedKeys) merged(detail Detail) []mergedKey {
+	if detail != HeavyKeys || len(k.weights) <= unmergedKeys {
+		return nil
+	}
+	list := k.mergeSmallKeys()
+	if len(k.weights) <= exactKeys && 2*len(list) > len(k.weights) {
+		return nil
+	}
+	return list
 }
 
 // mergeSmallKeys merges small keys of the same tenant, as [HeavyKeys] describes.
@@ -438,8 +455,7 @@ func (k weightedKeys) table(records int64, seed uint64, detail Detail) (*keytabl
 	weights := k.weights
 	keyOf := func(i int) int { return i }
 	var sampling *keytable.Sampling
-	if detail == HeavyKeys && len(weights) > exactKeys {
-		list := k.mergeSmallKeys()
+	if list := k.merged(detail); list != nil {
 		weights = make([]float64, len(list))
 		for i, s := range list {
 			weights[i] = s.weight
