@@ -9,6 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"gonum.org/v1/gonum/floats"
+
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
@@ -394,19 +396,26 @@ func (k weightedKeys) merged(detail Detail) []mergedKey {
 	if detail != HeavyKeys || len(k.weights) <= unmergedKeys {
 		return nil
 	}
-	list := k.mergeSmallKeys()
-	if len(k.weights) <= exactKeys && 2*len(list) > len(k.weights) {
+	limit, most := k.mergeLimit(), len(k.weights)
+	if most <= exactKeys {
+		most /= 2
+	}
+	// No two keys above half of the limit can be merged. Counting them is much quicker than trying.
+	if floats.Count(func(w float64) bool { return 2*w > limit }, k.weights) > most {
 		return nil
 	}
-	return list
+	if list := k.mergeSmallKeys(limit); len(list) <= most {
+		return list
+	}
+	return nil
 }
 
-// mergeSmallKeys merges small keys of the same tenant, as [HeavyKeys] describes.
+// mergeLimit returns the highest weight of a merged key.
 //
 // The variance of a partition's load is proportional to the sum of the squared shares. If no merged key has more than the
 // share s, merging adds at most s to that sum. So s can be a tenth of the true sum, which makes the standard deviation 5%
 // larger.
-func (k weightedKeys) mergeSmallKeys() (list []mergedKey) {
+func (k weightedKeys) mergeLimit() float64 {
 	var squares float64
 	for _, w := range k.weights {
 		squares += w * w
@@ -422,16 +431,19 @@ func (k weightedKeys) mergeSmallKeys() (list []mergedKey) {
 		// Equal keys can add up to exactly the limit. Floating-point error must not decide whether the last one fits.
 		rounding = 1e-9
 	)
-	// limit is the highest weight of a merged key. Equal keys have a tiny sum of squares, which would allow no merging at
-	// all, so the limit is at least the weight of one among exactKeys equal keys.
+	// Equal keys have a tiny sum of squares, which would allow no merging at all, so the limit is at least the weight of one
+	// among exactKeys equal keys.
 	limit := max(squares/total/varianceParts, total/exactKeys)
-	limit = min(limit, total/minMergedKeys)
+	return min(limit, total/minMergedKeys) * (1 + rounding)
+}
 
+// mergeSmallKeys merges small keys of the same tenant up to a weight, as [HeavyKeys] describes.
+func (k weightedKeys) mergeSmallKeys(limit float64) (list []mergedKey) {
 	open := slices.Repeat([]int{-1}, max(1, len(k.tenants))) // by tenant, the merged key that takes further keys
 	for key, w := range k.weights {
 		last := &open[k.tenantOf(key)]
 		_, alone := k.index[int32(key)]
-		if !alone && *last >= 0 && list[*last].weight+w <= limit*(1+rounding) {
+		if !alone && *last >= 0 && list[*last].weight+w <= limit {
 			list[*last].weight += w
 			continue
 		}
