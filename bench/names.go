@@ -283,7 +283,7 @@ func (st *study) confirm(typical *sharedStream, g keyload.Group, s keysets.Summa
 	}
 	// The small keys can be unlucky with their original names, but hardly by this much beyond the range of all key sets.
 	const slack = 1.1
-	u := st.Balance(st.Route(p.slotsOf, st.generated.prober().unkeyed(p, st.Traffic)), g).Utilisation
+	u := st.InWindows(st.Route(p.slotsOf, st.generated.prober().unkeyed(p, st.Traffic)), g)
 	if u < s.Utilisation.Low/slack || u > s.Utilisation.High*slack {
 		return keysets.ErrNeedsRecords
 	}

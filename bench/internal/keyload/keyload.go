@@ -312,11 +312,15 @@ type Balance struct {
 // [Traffic.Utilisation] also searches the other windows of a trace.
 func (t *Traffic) Balance(r *Routing, g Group) Balance {
 	mean := r.In(t.Mean)
-	b := Balance{MeanUtilisation: mean.utilisation(g), Imbalance: metrics.Imbalance(mean.Slots)}
+	return Balance{Utilisation: t.InWindows(r, g), MeanUtilisation: mean.utilisation(g), Imbalance: metrics.Imbalance(mean.Slots)}
+}
+
+// InWindows returns only the Utilisation of [Traffic.Balance], in less than half of its time.
+func (t *Traffic) InWindows(r *Routing, g Group) (utilisation float64) {
 	for _, w := range t.Windows {
-		b.Utilisation = max(b.Utilisation, r.In(w).utilisation(g))
+		utilisation = max(utilisation, r.In(w).utilisation(g))
 	}
-	return b
+	return utilisation
 }
 
 // Bound returns the lowest utilisation and imbalance that any routing could reach with this group while keeping every key in

@@ -148,9 +148,10 @@ func (s *Study) Balances(g keyload.Group) []keyload.Balance {
 }
 
 // Utilisations is like [Study.Balances] for that one figure.
-func (s *Study) Utilisations(g keyload.Group) (utilisations []float64) {
-	for _, b := range s.Balances(g) {
-		utilisations = append(utilisations, b.Utilisation)
+func (s *Study) Utilisations(g keyload.Group) []float64 {
+	utilisations := make([]float64, len(s.routings))
+	for i, r := range s.routings {
+		utilisations[i] = s.keySets.InWindows(r.Routing, s.GroupIn(i, g))
 	}
 	return utilisations
 }
@@ -233,7 +234,7 @@ func (n *Sets) Typical(setup Setup, g keyload.Group, s Summary) (best Set, err e
 		if err != nil {
 			return m, err
 		}
-		distance := s.distance(n.Balance(r.Routing, g).Utilisation)
+		distance := s.distance(n.InWindows(r.Routing, g))
 		// A plan lists the keys of the median key set, so a key set that treats more or fewer counts as this much further
 		// away. With a higher value, the simulated latency could belong to another utilisation than the median.
 		const otherKeys = 0.03
