@@ -82,8 +82,16 @@ func (m *keyMembers) keyOf(entity int) int {
 	return sort.Search(len(m.starts), func(key int) bool { return int(m.starts[key]) > entity }) - 1
 }
 
-// label returns a batch in which each record belongs to a random member of its key. The time of the record selects the member,
-// so a deferred record gets the same one again. The result is valid until the next call.
+// memberOf draws the member of a key that has sent a record, counting from 0. The time of the record selects the member, so a
+// deferred record gets the same one again.
+func (m *keyMembers) memberOf(key int32, time int64) int32 {
+	if m.starts == nil {
+		return 0
+	}
+	return int32(routers.DrawAt(uint64(time), int(key)) % uint64(1+m.starts[key+1]-m.starts[key]))
+}
+
+// label returns a batch in which each record has a member of its key as its entity. The result is valid until the next call.
 func (m *keyMembers) label(b *routers.Batch) *routers.Batch {
 	if m.starts == nil {
 		return b
@@ -96,9 +104,8 @@ func (m *keyMembers) label(b *routers.Batch) *routers.Batch {
 				m.seen[key] = true
 				m.keysSeen++
 			}
-			members := 1 + m.starts[key+1] - m.starts[key]
-			if member := routers.DrawAt(uint64(b.Time[i]), int(key)) % uint64(members); member > 0 {
-				entity = m.starts[key] + int32(member) - 1
+			if member := m.memberOf(key, b.Time[i]); member > 0 {
+				entity = m.starts[key] + member - 1
 			}
 		}
 		m.entities = append(m.entities, entity)

@@ -15,7 +15,7 @@ import (
 )
 
 // The group is overloaded, so that even the records of small keys wait long enough to be reordered.
-func TestMergedKeysLoseTheOrderOfSingleKeys(t *testing.T) {
+func TestMergedKeysHaveTheFiguresOfSingleKeys(t *testing.T) {
 	testmode.Sequential(t)
 	space, err := traffic.ParseKeySpace("keys=600k,top-key=1%")
 	assert.NilError(t, err)
@@ -23,7 +23,7 @@ func TestMergedKeysLoseTheOrderOfSingleKeys(t *testing.T) {
 		drawn, err := space.Traffic(1, detail)
 		assert.NilError(t, err)
 		assert.Assert(t, (drawn.Keys.Len() < space.KeyCount/2) == (detail == traffic.HeavyKeys), drawn.Keys.Len())
-		e := description{partitions: 12, consumers: 12, threads: 1}.experiment(&strategy.NoKey{}, &strategy.KeyHash{})
+		e := description{partitions: 12, consumers: 12, threads: 1}.experiment(&strategy.NoKey{}, &strategy.KeyHash{}, &strategy.TwoChoices{})
 		e.Traffic = &traffic.Traffic{Keys: drawn.Keys, Rate: 50_000, Duration: 4 * time.Second}
 		e.Group.Service = sim.Service{Rate: 3000}
 		results, err := bench.Runner{MaxTimings: 1, KeepNames: true}.Run(t.Context(), e)
@@ -38,6 +38,8 @@ func TestMergedKeysLoseTheOrderOfSingleKeys(t *testing.T) {
 		"mean fan-out":          {got.FanOutMean, want.FanOutMean},
 		"keys on one partition": {got.OrderedKeyShare, want.OrderedKeyShare},
 		"reordered":             {got.ReorderedShare, want.ReorderedShare},
+		"keys moved":            {*merged[2].KeysMovedShare, *single[2].KeysMovedShare},
+		"churn":                 {*merged[2].RecordsMovedShare, *single[2].RecordsMovedShare},
 		"reordered keys":        {float64(got.KeysReordered), float64(want.KeysReordered)},
 	} {
 		assert.Check(t, scalar.EqualWithinRel(pair[0], pair[1], 0.05), "%s: got %g, want %g", name, pair[0], pair[1])

@@ -25,6 +25,7 @@ type keyTracker struct {
 	phases     []phase // of the producers
 	shareGroup bool
 	today      []partition.Placement // by key
+	members    keyMembers
 
 	keys     []keyState // nil for plain hashing on one count, whose records show nothing new
 	entities []keyState // nil unless order matters for users or tenants that are not the key
@@ -59,6 +60,9 @@ func newKeyTracker(d *deployment) *keyTracker {
 	}
 	if shouldDiffer(k.strategy) || len(k.phases) > 1 {
 		k.keys = make([]keyState, len(k.today))
+		if hasMergedKeys(e.Traffic, d.stream) {
+			k.members = newKeyMembers(len(k.keys), e.Traffic.Keys, nil)
+		}
 	}
 	if n := k.stream.Entities(); n > 0 {
 		k.entities = make([]keyState, n)
@@ -88,7 +92,7 @@ func (k *keyTracker) add(p *phase, b *routers.Batch, slots []int32) {
 		b, slots = new(b.Part(0, n)), slots[:n]
 	}
 	k.records += int64(b.Len())
-	k.addKeys(p, b.Key, slots)
+	k.addKeys(p, b, slots)
 	if k.entities == nil {
 		return
 	}
@@ -109,12 +113,13 @@ func (k *keyTracker) add(p *phase, b *routers.Batch, slots []int32) {
 }
 
 // addKeys panics with a fault if a router splits a key after promising not to; see guarded.
-func (k *keyTracker) addKeys(p *phase, keys, slots []int32) {
+func (k *keyTracker) addKeys(p *phase, b *routers.Batch, slots []int32) {
 	if k.keys == nil {
 		return
 	}
-	for i, key := range keys {
-		if key == routers.NullKey {
+	for i, key := range b.Key {
+		// A merged key is judged by one of its members. With the records of all, it would be more likely to move than they are.
+		if key == routers.NullKey || k.members.memberOf(key, b.Time[i]) > 0 {
 			continue
 		}
 		s, slot := &k.keys[key], slots[i]
