@@ -109,16 +109,26 @@ func (w *Workload) setUsers(t *traffic.Traffic) {
 	if t.Users.EqualOthers || t.Tenants.EqualOthers {
 		w.Others = equalOthers
 	}
-	w.Key, w.Order = t.Key, t.Order
+	w.Key, w.Order = cmp.Or(t.Key, w.Key), cmp.Or(t.Order, w.Order)
 }
 
-// DescribeUsers makes a scenario from [Build] name the distribution of generated keys, if it has a table of them. Millions of keys
+// DescribeUsers makes a scenario from [Build] name the distribution of generated keys, if it has a table of them. Very many keys
 // run faster as a table that merges the smallest, but no file can refer to that table, and it has no distribution to override.
 func (s *Scenario) DescribeUsers() {
 	if o := s.builtFrom.Traffic.Origin; s.Workload.Profile != "" && o != nil && o.IsPlain() {
 		s.Workload.Profile, s.recorded = "", nil
 		s.Workload.setUsers(&o.Traffic)
 	}
+}
+
+// Described returns the scenario as a result shows it, which is with the users of a description even if those run as a table.
+func (s *Scenario) Described() *Scenario {
+	if s.builtFrom == nil || s.recorded == nil || s.recorded.name != s.Workload.Profile {
+		return s
+	}
+	described := *s
+	described.DescribeUsers()
+	return &described
 }
 
 // ListStandard gives a scenario from [Build] the usual strategies, for a file that is to list them.

@@ -22,6 +22,9 @@ import (
 
 // This file turns a setup into a scenario, which has the experiments for the simulator.
 
+// fieldsOfUsers are the fields of a workload that a table of keys cannot take.
+var fieldsOfUsers = []string{"keys", "users", "topKey", "tenants", "topTenant", "others", "groups", "key", "order", "sessions"}
+
 // Scenario reads the input of a setup that has been built, and returns a scenario that is ready to run.
 func (s *Setup) Scenario(ctx context.Context) (*scenario.Scenario, error) {
 	if s.simulatesFile() {
@@ -41,7 +44,7 @@ func (s *Setup) Scenario(ctx context.Context) (*scenario.Scenario, error) {
 	if !s.Window.Known() && slices.ContainsFunc([]string{"workload.arrivals", "workload.hot", "workload.trends"}, o.Overrides) {
 		sc.Workload.Peak = 0 // The default of a scenario follows the shortest burst, and so does not average that away.
 	}
-	if s.Plan == nil && (o.Overrides("workload.users.distribution") || o.Overrides("workload.tenants.distribution")) {
+	if s.Plan == nil && slices.ContainsFunc(fieldsOfUsers, func(field string) bool { return o.Overrides("workload." + field) }) {
 		sc.DescribeUsers()
 	}
 	if err := sc.Override(o); err != nil {

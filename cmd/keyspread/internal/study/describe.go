@@ -42,6 +42,9 @@ func (t *Table) describe(points ...point) {
 		t.Premise.Key = cmp.Or(t.Premise.Key, s.Input.Premise.Key)
 	}
 	t.OfInput = s.Plan == nil && s.Source.Kind != input.Scenario
+	if t.OfInput {
+		t.Scenario = t.Scenario.Described()
+	}
 	t.Standard = t.Scenario.HasStandard
 	t.Source = sourceName(s, t.Scenario.Name)
 	if names := s.GroupNames(); len(names) > 1 {
