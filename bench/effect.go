@@ -14,7 +14,7 @@ import (
 // checkEffect reports a strategy, or a part of it, that changed nothing.
 //
 // Its result would otherwise look like evidence that the strategy does not help, when it was never put to work.
-func checkEffect(r *Result, d *deployment, quota *quotaStats, s *engine.Sim) {
+func checkEffect(r *Result, d *deployment, quota *quotaStats, s *engine.Sim, m *medians) {
 	addIf := func(applies bool, part finding.Variant) {
 		if applies {
 			r.add(finding.Finding{Code: finding.NoEffect, Variant: part})
@@ -31,7 +31,8 @@ func checkEffect(r *Result, d *deployment, quota *quotaStats, s *engine.Sim) {
 	if !d.producers.rerouted && !throttled && !s.Reordered() {
 		// Quotas that nobody exceeds are what a healthy topic should have, and no mistake in their parameters.
 		addIf(quota != nil, finding.OfQuota)
-		addIf(quota == nil && !noHotKey && !changesConsumers(d.strategy), finding.OfStrategy)
+		movesOtherKeySets := m != nil && m.cost != nil && m.cost.RecordsMoved > 0 // The result shows the effect on those.
+		addIf(quota == nil && !noHotKey && !movesOtherKeySets && !changesConsumers(d.strategy), finding.OfStrategy)
 		return
 	}
 	addIf(quota != nil && !throttled, finding.OfQuota)

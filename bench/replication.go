@@ -102,7 +102,7 @@ func (t *replication) result() (*Result, error) {
 	t.collectors.fill(r, t.sim)
 	t.collectors.changes.fill(r)
 	groupCollector{&d.config, e.Topic.Partitions, routerStart(d, t.sim)}.fill(r, t.sim)
-	checkEffect(r, d, t.collectors.quota, t.sim)
+	checkEffect(r, d, t.collectors.quota, t.sim, t.medians)
 	checkSharedKeys(r, d)
 
 	load := d.stream.load(e, nil)
