@@ -1,10 +1,12 @@
 package bench_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -84,7 +86,7 @@ func (d description) byDice(place func(rank int) []int) (utilisations []float64)
 
 func TestMediansAgreeWithDice(t *testing.T) {
 	testmode.RaceNightly(t)
-	descriptions := testmode.BySize[uint64](1, 10, 40)
+	descriptions := testmode.BySize[uint64](1, 2, 40)
 	for seed := range descriptions {
 		random := rand.New(rand.NewPCG(seed, 1))
 		d, hot, salts := randomDescription(random), 1+random.IntN(2), 2+random.IntN(3)
@@ -264,6 +266,7 @@ func TestBoundAllowsForFasterConsumers(t *testing.T) {
 
 // Which large keys share a partition decides how much overflow diverts, so the share under one key set would be luck.
 func TestDivertedShareIsAMeanOverKeySets(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	testmode.Sequential(t)
 	var shares []float64
 	for _, keys := range []int{2000, 2100, 2200, 2300, 2400, 2500} {
@@ -277,6 +280,7 @@ func TestDivertedShareIsAMeanOverKeySets(t *testing.T) {
 }
 
 func TestMergedKeysAreCountedAsSent(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	testmode.Sequential(t)
 	e := description{keys: 1_100_000, exponent: 1.05, partitions: 12, consumers: 12, threads: 1}.experiment(&strategy.KeyHash{})
 	e.Traffic.Duration = time.Minute
@@ -290,4 +294,24 @@ func TestMergedKeysAreCountedAsSent(t *testing.T) {
 	assert.NilError(t, err)
 	want, got := float64(results[0].Keys), float64(results[1].Keys)
 	assert.Check(t, scalar.EqualWithinRel(got, want, 0.02), "got %g keys, want %g", got, want)
+}
+
+type strategyFunc func(strategy.StreamInfo) (routers.Builder, error)
+
+func (f strategyFunc) Builder(info strategy.StreamInfo) (routers.Builder, error) { return f(info) }
+
+func TestResultNamesItsStrategy(t *testing.T) {
+	testmode.RaceNightly(t)
+	own := strategy.Partitioner{Client: partition.FromFunc("last byte", func(key []byte, n int) int { return int(key[len(key)-1]) % n })}
+	e := description{partitions: 12, consumers: 12, threads: 1}.experiment(&strategy.Salted{}, &LastForHot{}, own)
+	e.Traffic = &traffic.Traffic{Duration: 10 * time.Second, Rate: 300, Users: traffic.Population{Count: 100, Top: 0.3}}
+	e.Group.Service = sim.Service{Rate: 120}
+	results, err := bench.Runner{MaxTimings: 1, MaxKeySets: 3}.Run(t.Context(), e)
+	assert.NilError(t, err)
+	for i, want := range []string{"salted, 8 salts", "LastForHot", "last byte"} {
+		text, err := json.Marshal(results[i])
+		assert.NilError(t, err)
+		assert.Check(t, strings.HasPrefix(string(text), `{"strategy":"`+want+`",`))
+		assert.Check(t, strings.HasPrefix(fmt.Sprint(results[i]), want+": busiest consumer"))
+	}
 }

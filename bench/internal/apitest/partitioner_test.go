@@ -1,4 +1,4 @@
-package bench_test
+package apitest
 
 import (
 	"context"
@@ -8,7 +8,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -258,19 +257,6 @@ func TestBadStrategiesAreErrors(t *testing.T) {
 			assert.ErrorContains(t, err, "Strategies[1]: ", want)
 			assert.ErrorContains(t, err, want)
 		}
-	}
-}
-
-func TestResultNamesItsStrategy(t *testing.T) {
-	testmode.RaceNightly(t)
-	own := strategy.Partitioner{Client: partition.FromFunc("last byte", lastByte)}
-	results, err := bench.Run(t.Context(), onTwelve(withBot(), nil, &strategy.Salted{}, &LastForHot{}, own))
-	assert.NilError(t, err)
-	for i, want := range []string{"salted, 8 salts", "LastForHot", "last byte"} {
-		text, err := json.Marshal(results[i])
-		assert.NilError(t, err)
-		assert.Check(t, strings.HasPrefix(string(text), `{"strategy":"`+want+`",`))
-		assert.Check(t, strings.HasPrefix(fmt.Sprint(results[i]), want+": busiest consumer"))
 	}
 }
 

@@ -1,4 +1,4 @@
-package bench_test
+package apitest
 
 import (
 	"go/ast"
@@ -59,7 +59,7 @@ var pathArguments = map[string]int{
 
 // blamedPaths returns the literal paths in the errors of a package, except for the names of parameters.
 func blamedPaths(t *testing.T, folder string) (paths []string) {
-	files, _ := filepath.Glob(filepath.Join(folder, "*.go"))
+	files, _ := filepath.Glob(filepath.Join("../..", folder, "*.go"))
 	for _, name := range files {
 		if strings.HasSuffix(name, "_test.go") {
 			continue

@@ -1,4 +1,4 @@
-package bench_test
+package apitest
 
 import (
 	"testing"
@@ -11,7 +11,7 @@ import (
 )
 
 // A review runs three kinds of experiments in the background, on traffic that they share. This test is here because
-// make race leaves out package plan.
+// make race-nightly leaves out package plan.
 func TestReviewRunsExperimentsSideBySide(t *testing.T) {
 	load := withBot()
 	load.Tenants = traffic.Population{Count: 4}
