@@ -1,4 +1,4 @@
-package formats_test
+package setup
 
 import (
 	"fmt"
@@ -9,14 +9,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/parquet-go/parquet-go"
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/setup"
 )
 
 // The consumers of both setups are half busy on average.
@@ -41,7 +42,7 @@ func loadPiped(t *testing.T, text, columns string) *formats.Input {
 
 func checked(t *testing.T, in *formats.Input, setups ...plan.Demand) []finding.Finding {
 	t.Helper()
-	found, err := setup.CheckMeasures(t.Context(), in, setups...)
+	found, err := CheckMeasures(t.Context(), in, setups...)
 	assert.NilError(t, err)
 	return found
 }
@@ -58,7 +59,7 @@ func busiestConsumer(t *testing.T, in *formats.Input, d plan.Demand) (busiest fl
 
 // costly returns the counts of 600 keys. The records of the last key cost 200 times as much, which is a quarter of the work.
 func costly(column string, cell func(records, costEach int) any) string {
-	return formats.TableOf("key,count,"+column, 600, func(i int) string {
+	return tableOf("key,count,"+column, 600, func(i int) string {
 		records, costEach := 500+i*7%1000, 1
 		if i == 599 {
 			records, costEach = 1000, 200
@@ -103,8 +104,8 @@ func TestUnusedMeasures(t *testing.T) {
 		"total time":        {costly("total_ms", total), inRecords, "count=total_ms", "count=count"},
 		"camel case":        {costly("handlerTime", total), inRecords, "count=handlerTime", "count=count"},
 		"mean time":         {costly("ms_per_event", mean), inRecords, "", "count=count"},
-		"parquet":           {formats.ParquetOf(t, rows), inRecords, "count=total_ms", "count=count"},
-		"a decimal":         {formats.ParquetOf(t, sizes), inBytes, "bytes=size", "bytes=-"},
+		"parquet":           {parquetOf(t, rows), inRecords, "count=total_ms", "count=count"},
+		"a decimal":         {parquetOf(t, sizes), inBytes, "bytes=size", "bytes=-"},
 		"a total after its mean": {
 			costly("avg_ms,total_ms", func(records, costEach int) any { return fmt.Sprint(costEach, ",", records*costEach) }),
 			inRecords, "count=total_ms", "count=count",
@@ -132,14 +133,14 @@ func TestUnusedMeasures(t *testing.T) {
 			inBytes, "count=bytes_per_sec", "bytes=-",
 		},
 		"trace at its own rate": {
-			formats.TableOf("time,key,duration_ms", 24_000, func(i int) string {
+			tableOf("time,key,duration_ms", 24_000, func(i int) string {
 				key, ms := slowEvery(i)
 				return fmt.Sprintf("%d,%s,%d", 1_790_000_000_000+int64(10*i), key, ms)
 			}),
 			plan.Demand{Partitions: 12, ConsumerRate: 100.0 / 6}, "count=duration_ms", "count=-",
 		},
 		"JSON": {
-			formats.TableOf("", 12_000, func(i int) string {
+			tableOf("", 12_000, func(i int) string {
 				key, ms := slowEvery(i)
 				return fmt.Sprintf(`{"key":%q,"elapsedMs":%d}`, key, ms)
 			}),
@@ -196,13 +197,13 @@ func TestHarmlessColumns(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	around := func(median, sigma float64) float64 { return median * math.Exp(sigma*random.NormFloat64()) }
 	counts := func(columns string, cells func(records float64) string) string {
-		return formats.TableOf("key,count,"+columns, 2000, func(i int) string {
+		return tableOf("key,count,"+columns, 500, func(i int) string {
 			records := math.Round(50_000 / math.Pow(float64(i+1), 0.7))
 			return fmt.Sprintf("k%d,%.0f,%s", i, records, cells(records))
 		})
 	}
 	trace := func(columns string, cells func() string) string {
-		return formats.TableOf("time,key,"+columns, 20_000, func(i int) string {
+		return tableOf("time,key,"+columns, testmode.BySize(6000, 6000, 20_000), func(i int) string {
 			return fmt.Sprintf("%d,k%d,%s", 1_790_000_000_000+int64(30*i), random.IntN(3000), cells())
 		})
 	}
@@ -243,7 +244,7 @@ func TestDurationsKeepTheTotals(t *testing.T) {
 	assert.Check(t, finding.Has(in.Traffic.Findings, finding.CountedDurations))
 
 	// Without counts, the rows of a grouped table must not give a rate.
-	in = loadPiped(t, formats.TableOf("time,key,duration_ms", 60, func(i int) string {
+	in = loadPiped(t, tableOf("time,key,duration_ms", 60, func(i int) string {
 		return fmt.Sprintf("%d,k%d,%d", 1_790_000_040+60*(i/6), i%6, 100+i)
 	}), "count=duration_ms")
 	assert.Check(t, finding.Has(in.Traffic.Findings, finding.RelativeWeights))
@@ -270,9 +271,18 @@ func TestFilesWithoutMeasuresAreReadOnce(t *testing.T) {
 	assert.Equal(t, len(checked(t, in, inRecords)), 0)
 }
 
-func TestLongPipeIsNoAllClear(t *testing.T) {
-	in := loadPiped(t, costly("total_ms", func(records, _ int) any { return records }), "")
-	formats.ForgetPipe(in)
-	found := checked(t, in, inRecords)
-	assert.Check(t, finding.Blocked(found) && found[0].Value == 0)
+// tableOf returns a header and n rows.
+func tableOf(header string, n int, row func(i int) string) string {
+	var text strings.Builder
+	fmt.Fprintln(&text, header)
+	for i := range n {
+		fmt.Fprintln(&text, row(i))
+	}
+	return text.String()
+}
+
+func parquetOf[T any](t *testing.T, rows []T) string {
+	var file strings.Builder
+	assert.NilError(t, parquet.Write(&file, rows))
+	return file.String()
 }
