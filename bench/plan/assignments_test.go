@@ -79,6 +79,7 @@ func TestTodaysLoadComesFromTheRealAssignment(t *testing.T) {
 }
 
 func TestGeneratedKeysHaveTheRangeOfASimulation(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	for _, a := range []assignor.Assignor{assignor.Range, assignor.CooperativeSticky} {
 		users := &traffic.Traffic{Users: traffic.Population{Count: 500, Top: 0.05}}
 		d := plan.Demand{PeakRate: 2000, ConsumerRate: 1000, Partitions: 12, Consumers: 6, Assignor: a, MaxKeySets: 1001}

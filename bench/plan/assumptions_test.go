@@ -8,15 +8,16 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
 
-func adviseForBytes(t *testing.T, d plan.Demand) (_ *plan.Advice, shown []finding.Setting) {
+func adviseForBytes(t *testing.T, input *traffic.Traffic, d plan.Demand) (_ *plan.Advice, shown []finding.Setting) {
 	t.Helper()
-	d.By, d.ConsumerRate, d.AssumeEvenLoad = placement.Bytes, 40e6, true
+	d.By, d.ConsumerRate, d.AssumeEvenLoad = placement.Bytes, 40e6, input == nil
 	d.MaxSimulatedRecords, d.MaxKeySets = 2000, 5
-	a, err := plan.Advise(t.Context(), nil, partition.Topic{}, d)
+	a, err := plan.Advise(t.Context(), input, partition.Topic{}, d)
 	assert.NilError(t, err)
 	for _, assumption := range a.Assumptions {
 		if !assumption.Minor {
@@ -27,21 +28,23 @@ func adviseForBytes(t *testing.T, d plan.Demand) (_ *plan.Advice, shown []findin
 }
 
 func TestAdviceRecordsOnlyTheDefaults(t *testing.T) {
-	_, shown := adviseForBytes(t, plan.Demand{PeakRate: 200e6})
+	_, shown := adviseForBytes(t, nil, plan.Demand{PeakRate: 200e6})
 	assert.DeepEqual(t, shown, []finding.Setting{finding.PartitionRate, finding.RoomToGrow, finding.Target, finding.EvenKeys})
 
-	_, shown = adviseForBytes(t, plan.Demand{PeakRate: 200e6, PartitionRate: plan.DefaultPartitionRate(), Utilisation: 0.8, To: 48})
-	assert.DeepEqual(t, shown, []finding.Setting{finding.NoGrowth, finding.EvenKeys})
+	even := described(t, "keys=100k")
+	_, shown = adviseForBytes(t, even, plan.Demand{PeakRate: 200e6, PartitionRate: plan.DefaultPartitionRate(), Utilisation: 0.8, To: 48})
+	assert.DeepEqual(t, shown, []finding.Setting{finding.NoGrowth})
 
 	// The whole topic fits one partition many times over.
-	_, shown = adviseForBytes(t, plan.Demand{PeakRate: 1e6})
-	assert.DeepEqual(t, shown, []finding.Setting{finding.RoomToGrow, finding.Target, finding.EvenKeys})
+	_, shown = adviseForBytes(t, even, plan.Demand{PeakRate: 1e6})
+	assert.DeepEqual(t, shown, []finding.Setting{finding.RoomToGrow, finding.Target})
 }
 
 // The count for the consumers alone is the one that a plan has if the write limit is out of the way.
 func TestCountForConsumersAlone(t *testing.T) {
-	limited, _ := adviseForBytes(t, plan.Demand{PeakRate: 200e6})
-	free, _ := adviseForBytes(t, plan.Demand{PeakRate: 200e6, PartitionRate: units.Rate{PerSecond: 1e9, Bytes: true}})
+	input := described(t, "keys=50k")
+	limited, _ := adviseForBytes(t, input, plan.Demand{PeakRate: 200e6})
+	free, _ := adviseForBytes(t, input, plan.Demand{PeakRate: 200e6, PartitionRate: units.Rate{PerSecond: 1e9, Bytes: true}})
 	assert.Equal(t, limited.Plans[0].Partitions, 96)
 	assert.Equal(t, limited.Count.ForConsumers, free.Plans[0].Partitions)
 	assert.Equal(t, free.Count.ForConsumers, 0)

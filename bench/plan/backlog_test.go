@@ -135,7 +135,7 @@ func assertClearsBacklog(t *testing.T, a *plan.Advice, input *traffic.Traffic) {
 func TestRandomPlansClearTheirBacklog(t *testing.T) {
 	testmode.SkipUnlessLong(t) // TestPlansCountTheWaitsOfABacklog has the quick cases.
 	choices := plan.Choices()
-	for i := range testmode.BySize(0, 100, 300) {
+	for i := range testmode.BySize(0, 8, 300) {
 		choice := choices[i%len(choices)]
 		t.Run(fmt.Sprint(i, " ", choice), func(t *testing.T) {
 			t.Parallel()

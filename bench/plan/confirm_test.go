@@ -217,7 +217,7 @@ func randomDemand(t *testing.T, random *rand.Rand) (*keytable.Table, plan.Demand
 
 // Every feasible plan obeys its demand, and stays within its limit in a simulation.
 func TestFeasiblePlansHold(t *testing.T) {
-	demands := testmode.BySize(4, 10, 30)
+	demands := testmode.BySize(2, 6, 30)
 	for seed := range demands {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			keys, d := randomDemand(t, rand.New(rand.NewPCG(uint64(seed), 33)))

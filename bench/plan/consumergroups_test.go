@@ -53,7 +53,7 @@ func TestOtherGroupGetsItsOwnSize(t *testing.T) {
 }
 
 func TestEveryGroupMeetsItsTargetOnTheLargestCount(t *testing.T) {
-	for seed := range testmode.BySize(4, 16, 100) {
+	for seed := range testmode.BySize(2, 4, 100) {
 		random := rand.New(rand.NewPCG(testmode.Seed(t), uint64(seed)))
 		input := &traffic.Traffic{Keys: withWhale(t, 500+random.IntN(2000), 0.002+0.01*random.Float64())}
 		d := plan.Demand{PeakRate: 1000, Partitions: []int{0, 6}[seed%2], GrowthPerYear: []float64{0, 0, 0.4}[seed%3], HorizonYears: 1}

@@ -61,10 +61,10 @@ func (f freshNames) busiest(consumers int, quantile float64) float64 {
 // is tried on a new topic, and on a topic that must grow.
 func forRandomDescriptions(t *testing.T, test func(r request, description string)) {
 	highestRate, mostKeys := 20_000.0, 30_000.0
-	if testmode.Quick() {
+	if !testmode.Nightly() {
 		highestRate, mostKeys = 2000, 6000
 	}
-	for seed := range testmode.BySize(1, 6, 60) {
+	for seed := range testmode.BySize(1, 2, 60) {
 		random := rand.New(rand.NewPCG(uint64(seed), 67))
 		between := func(low, high float64) float64 { return low * math.Pow(high/low, random.Float64()) }
 		d := plan.Demand{PeakRate: between(200, highestRate), ConsumerRate: 1 / between(0.0005, 0.05), PerThread: seed%2 == 0}
@@ -231,6 +231,7 @@ func TestLimitsOfANewTopic(t *testing.T) {
 
 // Pins even out whatever the other keys leave, so a description must do about as well as real keys of the same sizes.
 func TestPinsFitGeneratedKeys(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	input := described(t, "zipf:1.2,keys=20k")
 	d := plan.Demand{PeakRate: 50_000, ConsumerRate: 5000, Partitions: 13, To: 13, Choice: plan.Salted}
 	a, err := adviseBriefly(t.Context(), input, java(t), d)

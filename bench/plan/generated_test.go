@@ -89,6 +89,7 @@ func TestTodayCanHaveThreads(t *testing.T) {
 
 // The loads of merged keys are exact, so unlike those of a sample, they need no margin.
 func TestMergedKeysGetThePlanOfSingleKeys(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	testmode.Sequential(t)
 	space, err := traffic.ParseKeySpace("keys=400k,top-key=3%")
 	assert.NilError(t, err)

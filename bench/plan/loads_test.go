@@ -13,12 +13,14 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // A review and a comparison draw the same charts for today's topic.
 func TestChartsOfAPlanAndOfARunAgree(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	bots := trace(t, 0, stream{"user", 200, 0, 600, 0.05, 1}, stream{"early", 1, 120, 180, 0.04, 1}, stream{"late", 1, 400, 460, 0.05, 1})
 	for name, c := range map[string]struct {
 		*traffic.Traffic

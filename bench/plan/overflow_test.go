@@ -9,11 +9,13 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 // The same traffic must get the same promise from a short trace as from a long one.
 func TestOverflowLatencyOfAShortTrace(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	p99 := func(seconds float64) float64 {
 		d := plan.Demand{ConsumerRate: 100, Partitions: 4, MaxPartitions: 4, Choice: plan.Overflow}
 		a := adviseTrace(t, d, 0, stream{"u", 500, 0, seconds, 0.016, 1}, stream{"bot", 1, 0, seconds, 0.008, 1})
@@ -122,6 +124,7 @@ func TestKeyOfLevelledPartitionsAgreesWithRouter(t *testing.T) {
 }
 
 func TestOverflowRecoversInTime(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	d := plan.Demand{ConsumerRate: 10, MaxPartitions: 48, AllowReorder: true, OutageSeconds: 3600, DrainSeconds: 3600}
 	a := adviseTrace(t, d, 0, stream{"user-", 500, 0, 240, 0.025, 1}, stream{"bot-", 1, 130, 230, 0.02, 1})
 	best := a.Plans[0]

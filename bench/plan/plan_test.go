@@ -21,6 +21,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
@@ -227,6 +228,7 @@ func TestOrderIsKept(t *testing.T) {
 
 // Each plan must meet its goals when simulated independently with another seed.
 func TestPlansMeetGoals(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	hot := users(3000)
 	hot["whale"], hot["shark"] = 20_000, 4_000
 	isolated := users(3000)

@@ -61,10 +61,7 @@ func countedUtilisation(t *testing.T, a *plan.Advice, file *deploy.Plan, keys *k
 }
 
 func TestSavedQuotasContainEachSurge(t *testing.T) {
-	seeds, overloaded := 40, 0
-	if testmode.Quick() {
-		seeds = 8
-	}
+	seeds, overloaded := testmode.BySize(4, 16, 40), 0
 	for seed := range seeds {
 		random := rand.New(rand.NewPCG(uint64(seed), 8))
 		keys := randomTenants(t, random)

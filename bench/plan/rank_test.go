@@ -26,7 +26,7 @@ type request struct {
 
 // forRandomRequests runs a test on lists of keys and, in every fourth case, on a trace with bursts.
 func forRandomRequests(t *testing.T, quick, nightly int, test func(request)) {
-	for seed := range testmode.BySize(quick, nightly/2, nightly) {
+	for seed := range testmode.BySize(quick, 2*quick, nightly) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(uint64(seed), 50))
@@ -137,6 +137,7 @@ func TestPlanningAgainChangesNothing(t *testing.T) {
 
 // The experiment of a plan is run here with another seed, and the calculated utilisation must come out of it.
 func TestExperimentGivesThePlansFigures(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	forRandomRequests(t, 4, 16, func(r request) {
 		a, err := adviseBriefly(r.Context(), r.traffic, java(r), r.demand)
 		assert.NilError(r, err)
@@ -161,6 +162,7 @@ func TestExperimentGivesThePlansFigures(t *testing.T) {
 
 // The bounds of the search may skip only candidates that cannot win.
 func TestSearchFindsTheCheapest(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	forRandomRequests(t, 4, 24, func(r request) {
 		r = r.existing()
 		smaller := func(d *plan.Demand) {

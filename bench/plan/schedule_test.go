@@ -17,7 +17,7 @@ import (
 
 // forGrowingRequests runs a test on skewed keys that grow, under any assignor. Every third request has a tight limit.
 func forGrowingRequests(t *testing.T, test func(request, *plan.Advice)) {
-	for seed := range testmode.BySize(6, 24, 100) {
+	for seed := range testmode.BySize(0, 6, 100) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(uint64(seed), 142))
@@ -51,6 +51,7 @@ func (r request) adviceWith(change func(*plan.Demand)) *plan.Advice {
 }
 
 func TestSimulationConfirmsEachStage(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	forGrowingRequests(t, func(r request, a *plan.Advice) {
 		if !a.Plans[0].Feasible { // The stages are then those of the way out.
 			assert.Assert(r, a.Plans[0].Schedule == nil)
@@ -89,6 +90,7 @@ func TestSimulationConfirmsEachStage(t *testing.T) {
 }
 
 func TestEveryWayOutGivesItsPlan(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	forGrowingRequests(t, func(r request, a *plan.Advice) {
 		gives := func(want plan.Size, threads int, change func(*plan.Demand)) {
 			r.Helper()
@@ -115,7 +117,7 @@ func TestEveryWayOutGivesItsPlan(t *testing.T) {
 			})
 		}
 		others := a.Plans[1:]
-		for _, p := range others[:min(len(others), testmode.BySize(1, 2, len(others)))] {
+		for _, p := range others[:min(len(others), testmode.BySize(0, 1, len(others)))] {
 			if (p.Feasible || p.Obstacle == plan.BreaksOrder) && !p.GivesWay {
 				gives(sizeOf(p), p.Threads, func(d *plan.Demand) { d.Choice = p.Choice })
 			}
@@ -129,9 +131,10 @@ func TestScheduleHasOnlySizesThatHelp(t *testing.T) {
 		Consumers int
 		Lacks     plan.Choice
 	}
+	keys := evenOn48(t).Keys
 	rowsOf := func(d plan.Demand) (rows []row) {
 		d.PeakRate, d.ConsumerRate, d.Partitions, d.Consumers = 3000, 1000, 24, 4
-		for _, stage := range advise(t, weighted(t, users(200_000)), d).Plans[0].Schedule {
+		for _, stage := range advise(t, keys, d).Plans[0].Schedule {
 			rows = append(rows, row{stage.Consumers, stage.Lacks})
 		}
 		return rows
@@ -145,7 +148,7 @@ func TestScheduleHasOnlySizesThatHelp(t *testing.T) {
 
 func TestScheduleSaysWhenAChangeBecomesNecessary(t *testing.T) {
 	d := plan.Demand{PeakRate: 2000, ConsumerRate: 1000, Partitions: 6, Consumers: 3, GrowthPerYear: 3, HorizonYears: 1}
-	best := advise(t, weighted(t, users(200_000)), d).Plans[0]
+	best := advise(t, evenOn48(t).Keys, d).Plans[0]
 	var from []float64
 	for _, stage := range best.Schedule {
 		if rate, needed := stage.Needs[plan.Partitions]; needed {

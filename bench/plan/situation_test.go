@@ -147,6 +147,8 @@ func TestConditions(t *testing.T) {
 	assert.NilError(t, err)
 	best := a.Plans[0]
 	assert.DeepEqual(t, []int{best.Partitions, best.ConsumersToday, best.Consumers}, []int{48, 7, 48})
+	assert.Check(t, near(applyUnder(t, a, plan.Conditions{}, nil).Utilisation, 0.73))
+	even := evenOn48(t)
 	for _, c := range []struct {
 		plan.Conditions
 		sizes             [3]int
@@ -161,28 +163,28 @@ func TestConditions(t *testing.T) {
 		{plan.Conditions{Consumers: 2, Threads: 4}, [3]int{48, 2, 4}, 1000, 0.625},
 		{plan.Conditions{Partitions: 4}, [3]int{4, 7, 1}, 1000, 1.25},
 	} {
-		load := applyUnder(t, a, c.Conditions, nil)
+		load := applyUnder(t, a, c.Conditions, even)
 		assert.Check(t, [3]int{load.Partitions, load.Consumers, load.Threads} == c.sizes && load.Rate == c.rate &&
 			near(load.Utilisation, c.utilisation) && load.Fits == (c.utilisation < 0.8), "%+v: %+v", c, load)
-		e, err := a.ExperimentUnder(c.Conditions, nil, java(t))
+		e, err := a.ExperimentUnder(c.Conditions, even, java(t))
 		assert.NilError(t, err)
 		results, err := plan.Runner().Run(t.Context(), e)
 		assert.NilError(t, err)
 		assert.Check(t, near(results[0].Utilisation, load.Utilisation), "%+v: simulated %g", c, results[0].Utilisation)
 	}
 
-	load := applyUnder(t, a, plan.Conditions{PeakRate: 2000}, nil)
+	load := applyUnder(t, a, plan.Conditions{PeakRate: 2000}, even)
 	assert.Check(t, load.LaterGroup != nil && load.LaterGroup.Consumers == 16 && load.EnoughConsumers == 16, "%+v", load)
-	load = applyUnder(t, a, plan.Conditions{PeakRate: 20_000}, nil)
+	load = applyUnder(t, a, plan.Conditions{PeakRate: 20_000}, even)
 	assert.Check(t, load.LaterGroup == nil && load.EnoughConsumers == 0, "%+v", load)
 
 	stricter := *a
 	stricter.Demand.Utilisation = 0.5
-	load = applyUnder(t, &stricter, plan.Conditions{}, nil)
+	load = applyUnder(t, &stricter, plan.Conditions{}, even)
 	assert.Check(t, !load.Fits && load.Limit == 0.5, "%+v", load)
 
 	for field, c := range map[string]plan.Conditions{"PeakRate": {PeakRate: -1}, "Partitions": {Partitions: 1e6}, "Threads": {Threads: -1}} {
-		_, err := a.ApplyUnder(c, nil, java(t))
+		_, err := a.ApplyUnder(c, even, java(t))
 		assert.Equal(t, invalidField(err), "Conditions."+field)
 	}
 }
@@ -190,15 +192,16 @@ func TestConditions(t *testing.T) {
 func TestShareGroupOfAnySize(t *testing.T) {
 	a := existing(t, plan.Demand{PeakRate: 1200, ConsumerRate: 100, AssumeEvenLoad: true})
 	a.Plans[0].Choice = plan.ShareGroup
+	even := evenOn48(t)
 	for _, members := range []int{3, 12, 18, 23, 24} {
 		c := plan.Conditions{Consumers: members}
-		load := applyUnder(t, a, c, nil)
+		load := applyUnder(t, a, c, even)
 		assert.Check(t, load.Consumers == members && load.Threads == 1 && near(load.Utilisation, 12/float64(members)), "%+v", load)
-		e, err := a.ExperimentUnder(c, nil, java(t))
+		e, err := a.ExperimentUnder(c, even, java(t))
 		assert.NilError(t, err)
 		assert.Equal(t, e.Strategies[0].(*strategy.ShareGroup).Consumers, members)
 	}
-	_, err := a.ApplyUnder(plan.Conditions{Threads: 2}, nil, java(t))
+	_, err := a.ApplyUnder(plan.Conditions{Threads: 2}, even, java(t))
 	assert.Equal(t, invalidField(err), "Conditions.Threads")
 }
 
@@ -222,4 +225,19 @@ func TestAnchoringKeepsTheEvidence(t *testing.T) {
 		load := applyUnder(t, a, c, input)
 		assert.Check(t, near(load.Rate, want) && near(load.TodayRate, 4*want), "%+v: %+v", c, load)
 	}
+}
+
+// evenOn48 returns keys that load 48 partitions, and so any divisor of 48, exactly evenly. It stands in for the million keys of an
+// assumed even load, which take a second for each question.
+func evenOn48(t *testing.T) *traffic.Traffic {
+	const partitions, keysEach = 48, 50
+	records, placed := map[string]int64{}, map[partition.Placement]int{}
+	for i := 0; len(records) < partitions*keysEach; i++ {
+		key := fmt.Sprint("user-", i)
+		if at := java(t).Client.Place([]byte(key), partitions); placed[at] < keysEach {
+			placed[at]++
+			records[key] = 1000
+		}
+	}
+	return &traffic.Traffic{Keys: weighted(t, records)}
 }

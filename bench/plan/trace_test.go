@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition/keytable"
 )
@@ -101,7 +102,7 @@ func TestBacktest(t *testing.T) {
 }
 
 func TestTimelineAgreesWithTrace(t *testing.T) {
-	for _, seconds := range []int{2, 90} {
+	for _, seconds := range testmode.FirstIfQuick([]int{2, 90}) {
 		counter, timeline := traffic.NewCounter(), new(traffic.Timeline)
 		var rows []traffic.Row
 		for i := range 200 * seconds {

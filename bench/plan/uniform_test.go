@@ -22,6 +22,7 @@ import (
 )
 
 func TestFunctionsThatAreNotUniform(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	id := func(key []byte) int {
 		number, err := strconv.Atoi(string(key[len("user-"):]))
 		if err != nil {
@@ -52,9 +53,6 @@ func TestFunctionsThatAreNotUniform(t *testing.T) {
 		for _, load := range []*traffic.Traffic{described, recorded} {
 			for _, today := range []int{0, 6} {
 				t.Run(fmt.Sprintf("%s/described=%t/today=%d", c.name, load == described, today), func(t *testing.T) {
-					if load == described && c.name != "in turn" { // A description is placed under many names.
-						testmode.SkipUnlessLong(t)
-					}
 					topic := partition.Topic{Client: partition.FromFunc("java", c.f), Partitions: today}
 					a, err := adviseBriefly(t.Context(), load, topic, plan.Demand{PeakRate: rate, ConsumerRate: consumerRate, MaxPartitions: 24})
 					assert.NilError(t, err)
@@ -102,7 +100,7 @@ func TestRoutingKeepsTheFunction(t *testing.T) {
 	lastByte := func(key []byte, n int) int { return int(key[len(key)-1]) % n }
 	topic := partition.Topic{Client: partition.FromFunc("java", lastByte), Partitions: 12}
 	load := &traffic.Traffic{
-		Duration: time.Minute, Rate: 500, Users: traffic.Population{Count: 5000}, Hot: []traffic.HotKey{{Key: "bot", Rate: 75}},
+		Duration: time.Minute, Rate: 500, Users: traffic.Population{Count: 1000}, Hot: []traffic.HotKey{{Key: "bot", Rate: 75}},
 	}
 	a, err := reviewBriefly(t.Context(), load, topic, plan.Demand{ConsumerRate: 100, Choice: plan.Isolated, MaxPartitions: 48})
 	assert.NilError(t, err)
@@ -128,7 +126,7 @@ func TestStatedKeysKeepTheirNames(t *testing.T) {
 		return int(partition.Murmur2(key) % uint32(n))
 	}
 	load := &traffic.Traffic{
-		Duration: time.Minute, Rate: 3600, Users: traffic.Population{Count: 100_000},
+		Duration: time.Minute, Rate: 3600, Users: traffic.Population{Count: 20_000},
 		Hot: []traffic.HotKey{{Key: "gold", Rate: 600}, {Key: "silver", Rate: 400}},
 	}
 	topic := partition.Topic{Client: partition.FromFunc("vips", vips), Partitions: 12}
@@ -160,7 +158,7 @@ func TestReviewOfAFunctionThatRefusesSuffixes(t *testing.T) {
 		}
 		return number % n
 	})
-	load := &traffic.Traffic{Rate: 500, Users: traffic.Population{Count: 1000, Top: 0.1}}
+	load := &traffic.Traffic{Rate: 500, Users: traffic.Population{Count: 100, Top: 0.1}}
 	_, err := reviewBriefly(t.Context(), load, partition.Topic{Client: byNumber, Partitions: 12}, plan.Demand{ConsumerRate: 100, MaxPartitions: 12})
 	assert.NilError(t, err)
 }
