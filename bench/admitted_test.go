@@ -88,7 +88,7 @@ func (p plainTopic) checkQuotas(t *testing.T, e *Experiment) *metrics.Quotas {
 
 func TestQuotasContainTheSurgeOfAnyTenant(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 8))
-	topics, overloaded := testmode.BySize(12, 100, 2000), 0
+	topics, overloaded := testmode.BySize(6, 24, 2000), 0
 	for range topics {
 		p := plainTopic{partitions: 1 + random.IntN(40), threads: []int{1, 1, 1, 4}[random.IntN(4)]}
 		p.consumers = min(p.partitions, 1+random.IntN(2*p.partitions))
@@ -105,7 +105,7 @@ func TestQuotasContainTheSurgeOfAnyTenant(t *testing.T) {
 
 func TestQuotasHoldInEveryWindowOfATrace(t *testing.T) {
 	random := rand.New(rand.NewPCG(9, 10))
-	for i := range testmode.BySize(2, 12, 300) {
+	for i := range testmode.BySize(1, 3, 300) {
 		p, e := traceWithBots(t, random, i%3*4)
 		p.checkQuotas(t, e)
 	}

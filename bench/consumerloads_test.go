@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -118,12 +119,19 @@ func inputs(t *testing.T) (list []input) {
 	return list
 }
 
+// sweptInputs is like inputs, but a quick run has only one for each way to get the rates. The others vary the keys, the unit or
+// the group.
+func sweptInputs(t *testing.T) []input {
+	ways := []string{"description", "replay", "sample", "scenario"}
+	return slices.DeleteFunc(inputs(t), func(in input) bool { return testmode.Quick() && !slices.Contains(ways, in.name) })
+}
+
 func busiest(loads []metrics.ConsumerLoad) metrics.ConsumerLoad {
 	return slices.MaxFunc(loads, func(a, b metrics.ConsumerLoad) int { return cmp.Compare(a.Utilisation, b.Utilisation) })
 }
 
 func TestConsumerLoadsHaveTheUtilisation(t *testing.T) {
-	for _, in := range inputs(t) {
+	for _, in := range sweptInputs(t) {
 		t.Run(in.name, func(t *testing.T) {
 			in.Strategies = []strategy.Strategy{
 				&strategy.KeyHash{}, &strategy.Salted{}, &strategy.Salted{Chosen: true}, &strategy.Isolated{}, &strategy.RoundRobin{},

@@ -155,7 +155,7 @@ func calculated(t *testing.T, e *Experiment) []*Result {
 
 func TestDelayEqualsAPlainCount(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	for range testmode.BySize(12, 100, 2000) {
+	for range testmode.BySize(12, 30, 2000) {
 		p := plainTopic{partitions: 2 + random.IntN(40), threads: []int{1, 1, 4, 16}[random.IntN(4)]}
 		p.consumers = min(p.partitions, 2+random.IntN(2*p.partitions))
 		p = p.withBots(random, 600, 0.1+0.8*random.Float64())
@@ -216,7 +216,7 @@ func traceWithBots(t *testing.T, random *rand.Rand, bots int) (plainTopic, *Expe
 // Bots come and go, so the worst window has only some of the consumers that are ever overloaded.
 func TestDelayOfATraceEqualsAPlainCount(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
-	for range testmode.BySize(6, 40, 400) {
+	for range testmode.BySize(6, 12, 400) {
 		p, e := traceWithBots(t, random, 8)
 		want := p.delay("org0", p.hashing)
 		assert.DeepEqual(t, calculated(t, e)[0].Delay, want, rounding)
@@ -228,7 +228,7 @@ func TestDelayOfATraceEqualsAPlainCount(t *testing.T) {
 
 func TestIsolationDelaysNoOrdinaryKey(t *testing.T) {
 	random := rand.New(rand.NewPCG(5, 6))
-	for range testmode.BySize(10, 100, 1000) {
+	for range testmode.BySize(10, 25, 1000) {
 		n := []int{12, 12, 16, 24, 48}[random.IntN(5)]
 		p := plainTopic{partitions: n, consumers: n, threads: 1}.withBots(random, 250*n, 0.1+0.35*random.Float64())
 		for _, r := range calculated(t, p.experiment(t, &strategy.Isolated{}, &strategy.Isolated{Topic: "hot"})) {

@@ -18,7 +18,7 @@ import (
 // oneConsumer gets 50 of the 100 records/s that it can process. The largest user sends 10/s, and the largest tenant 20/s.
 func oneConsumer() *Experiment {
 	e := &Experiment{Traffic: &traffic.Traffic{
-		Users: traffic.Population{Count: 400, Top: 0.2, EqualOthers: true}, Tenants: traffic.Population{Count: 20, Top: 0.4},
+		Users: traffic.Population{Count: 100, Top: 0.2, EqualOthers: true}, Tenants: traffic.Population{Count: 20, Top: 0.4},
 		Rate: 50, Duration: 20 * time.Second,
 	}}
 	e.Topic.Partitions, e.Group.Consumers, e.Group.Service.Rate = 2, 1, 100

@@ -16,6 +16,7 @@ import (
 
 // The group is overloaded, so that even the records of small keys wait long enough to be reordered.
 func TestMergedKeysHaveTheFiguresOfSingleKeys(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	testmode.Sequential(t)
 	space, err := traffic.ParseKeySpace("keys=600k,top-key=1%")
 	assert.NilError(t, err)

@@ -59,6 +59,9 @@ func TestObservedRouterGetsTheFiguresOfOurs(t *testing.T) {
 	testmode.RaceNightly(t)
 	online := strategy.HotSelection{Detect: "online"}
 	for form, e := range wikipediaForms(t) {
+		if testmode.Quick() && form != "scaled" {
+			continue
+		}
 		for _, s := range []strategy.Strategy{
 			&strategy.KeyHash{}, &strategy.Salted{Choose: "round-robin"}, &strategy.Salted{Chosen: true},
 			&strategy.Salted{HotSelection: online}, &strategy.Isolated{}, &strategy.Pinned{},

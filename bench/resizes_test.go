@@ -11,7 +11,7 @@ import (
 
 func TestResizesHaveTheSharesOfRuns(t *testing.T) {
 	o := Runner{MaxTimings: 1, MaxKeySets: 21}
-	for _, in := range inputs(t) {
+	for _, in := range sweptInputs(t) {
 		t.Run(in.name, func(t *testing.T) {
 			in.Changes = nil
 			resizes, err := o.Resizes(t.Context(), in.Experiment, 24)

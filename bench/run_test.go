@@ -33,7 +33,7 @@ func TestRunIsDeterministic(t *testing.T) {
 	fair.Traffic = growing.Traffic
 	run := func(workers, batch int, experiments ...*Experiment) []*Result {
 		growing.Traffic.BatchSize = batch
-		list, err := Runner{Workers: workers, Runs: 2, MaxTimings: 1, MaxKeySets: testmode.BySize(33, 1001, 1001)}.Run(t.Context(), experiments...)
+		list, err := Runner{Workers: workers, Runs: 2, MaxTimings: 1, MaxKeySets: testmode.BySize(33, 33, 1001)}.Run(t.Context(), experiments...)
 		assert.NilError(t, err)
 		return list
 	}

@@ -232,7 +232,7 @@ func (c *score) add(s *skewed, routes [][]int, drifted, strongly [][]float64) {
 }
 
 func TestChosenSaltsAreNearTheBound(t *testing.T) {
-	testmode.SkipUnlessLong(t)
+	testmode.SkipUnlessNightly(t)
 	// The claims are about shares of topics, so this test has no smaller size. In the hardest shape, chosen salts miss
 	// the limit on 1.7% of topics. By chance, a sample of 20 then shows more than the allowed 5% for one seed in 25, and
 	// a sample of 300 for fewer than one in 10,000.

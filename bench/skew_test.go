@@ -23,7 +23,7 @@ func briefly(t *testing.T, e *Experiment) []*Result {
 }
 
 func TestLargestKeyAndTenantGetTheirShare(t *testing.T) {
-	for _, in := range inputs(t) {
+	for _, in := range sweptInputs(t) {
 		t.Run(in.name, func(t *testing.T) {
 			before := briefly(t, in.Experiment)[0]
 			key, tenant, err := in.LargestShares()

@@ -27,7 +27,7 @@ func hottest(cells []metrics.TimelineCell) (cell metrics.TimelineCell) {
 
 func TestTimelineHasTheLoadsOfARun(t *testing.T) {
 	o := Runner{MaxTimings: 3, MaxKeySets: 21}
-	for _, in := range inputs(t) {
+	for _, in := range sweptInputs(t) {
 		t.Run(in.name, func(t *testing.T) {
 			timeline, err := o.Timeline(t.Context(), in.Experiment)
 			if !in.changes {

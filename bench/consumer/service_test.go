@@ -28,6 +28,7 @@ import (
 	"github.com/keyspread/keyspread/bench/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/dedup/redis"
 	"github.com/keyspread/keyspread/bench/testsupport/servertest"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
 // A stack is a kind of handler on a kind of store. The name of two tiers has the hot tier first.
@@ -50,13 +51,16 @@ func (s stack) onPostgres() bool    { return strings.HasSuffix(s.store, "postgre
 func (s stack) tiered() bool        { return strings.Contains(s.store, "+") }
 func anyStack(stack) bool           { return true }
 
-// onStacks runs a test in parallel on the stacks to which it applies. Those with a server are long tests.
+// onStacks runs a test in parallel on the stacks to which it applies. Those with a server are long tests, and a quick
+// run has only the first store of each handler.
 func onStacks(t *testing.T, applies func(stack) bool, partitions int32, test func(*testing.T, *service)) {
 	t.Parallel()
+	tested := map[string]bool{} // by handler
 	for _, stack := range allStacks {
-		if !applies(stack) {
+		if !applies(stack) || testmode.Quick() && tested[stack.handler] {
 			continue
 		}
+		tested[stack.handler] = true
 		t.Run(stack.String(), func(t *testing.T) {
 			t.Parallel()
 			var dsn string

@@ -56,7 +56,7 @@ func withoutServers(t *testing.T) (env []string) {
 }
 
 func TestBenchmarkEqualEntries(t *testing.T) {
-	testmode.SkipUnlessLong(t)
+	testmode.SkipUnlessNightly(t)
 	results := benchResults(t, nil, "Dedup", "100x")
 	assert.Equal(t, len(results), 8*4+5+1, "eight stores have four cases each, five have batches, and one has a hot key")
 	for name, result := range results {

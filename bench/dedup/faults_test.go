@@ -21,11 +21,11 @@ import (
 	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
-// This kills 500 consumer processes at random times. No completion may be lost, and no effect may
+// This kills consumer processes at random times, 500 in a nightly run. No completion may be lost, and no effect may
 // be repeated within its lease. Transactional effects may not be repeated at all.
 func TestKills(t *testing.T) {
 	testmode.SkipUnlessLong(t)
-	const kills = 125
+	kills := testmode.BySize(0, 25, 125)
 	for _, store := range []string{"bolt", "postgres", "postgres-tx", "redis"} {
 		t.Run(store, func(t *testing.T) {
 			t.Parallel() // Most of the time passes between the start of a process and its kill.

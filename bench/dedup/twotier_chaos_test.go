@@ -316,10 +316,7 @@ func runChaos(t testing.TB, of chaosCase, seed uint64, injectBug func(dedup.Cach
 }
 
 func TestTwoTierChaos(t *testing.T) {
-	first, runs := testmode.Seed(t), 60
-	if !testmode.Quick() {
-		runs = 2000
-	}
+	first, runs := testmode.Seed(t), testmode.BySize(60, 300, 2000)
 	for _, of := range chaosCases() {
 		t.Run(of.String(), func(t *testing.T) {
 			var claims, lost, faults, done int

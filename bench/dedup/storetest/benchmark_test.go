@@ -18,6 +18,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/storetest"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
 // benchmarked lists stores, and the failure that Benchmark must report for each wrong one.
@@ -165,6 +166,7 @@ func BenchmarkChild(b *testing.B) {
 }
 
 func TestBenchmark(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	t.Parallel()
 	// Three times as many new keys as entries make all completed keys expire.
 	command := exec.Command(os.Args[0], "-test.run=^$", "-test.bench=Child", "-test.benchtime=30001x", "-test.cpu=1,3")
