@@ -49,7 +49,7 @@ var (
 		`gonum.org/v1/plot.*`:                `reports/figures`,
 		`reports/prometheus`:                 `cmd/.*`, // It brings in protobuf, which a program that prints a table does not need.
 
-		`github.com/twmb/franz-go/.*`: internal + `(kafka.*|redrivecmd|simulatecmd/verify)|partition/deploy.*|` +
+		`github.com/twmb/franz-go/.*`: internal + `(kafka.*|redrivecmd|simulatecmd/verify|cmdtest)|partition/deploy.*|` +
 			`bench/testsupport/(servertest|grouptest)|bench/consumer(/deadletter/headers|/examples/.*)?`,
 		`github.com/jackc/pgx/.*`:      internal + `redrivecmd|bench/(dedup/postgres|consumer/examples/.*|testsupport/servertest)`,
 		`github.com/redis/rueidis`:     internal + `redrivecmd|bench/(dedup/redis|testsupport/servertest)`,

@@ -242,6 +242,7 @@ func TestActionRunsOnlyAVerifiedBinary(t *testing.T) {
 }
 
 func TestActionBuildsWithoutARelease(t *testing.T) {
+	testmode.SkipUnlessNightly(t)
 	t.Parallel()
 	step := actionStep{
 		workspace: topicsWorkspace(t), with: with{"files": "my orders.yaml", "base": "orders.yaml"},

@@ -47,7 +47,7 @@ func TestEveryWayGivesTheSameLoads(t *testing.T) {
 		{"scaled", (*situation).recordAndScale, plan.Today},
 	}
 	for i, input := range inputs {
-		for seed := range testmode.BySize[uint64](1, 3, 12) {
+		for seed := range testmode.BySize[uint64](1, 1, 12) {
 			for _, choice := range []plan.Choice{plan.Today, plan.Threads, plan.Partitions, plan.Salted, plan.Pinned, plan.Isolated} {
 				if testmode.Quick() && choice != input.quick {
 					continue

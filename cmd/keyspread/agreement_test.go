@@ -48,7 +48,8 @@ func randomKeys(t *testing.T, random *rand.Rand) (_ *keytable.Table, ndjson stri
 
 // The same traffic goes through flags, YAML and the library, and through spread, check, plan and simulate.
 func TestEveryWayGivesTheSameFigures(t *testing.T) {
-	seeds := testmode.BySize[uint64](1, 2, 5)
+	testmode.SkipUnlessLong(t) // TestEveryWayGivesTheSameLoads has the quick cases.
+	seeds := testmode.BySize[uint64](0, 1, 5)
 	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
@@ -180,13 +181,14 @@ consumers: {service: {rate: 3000/s}}`, n, client.Name))
 
 // Only a run shows which keys overflow splits. The names, the producers and the length of that run all change the answer.
 func TestOverflowHasOneSetOfFigures(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	inputs := []string{
 		"keys=300,top-key=15% --rate 760/s --consumer-rate 100/s",
 		"testdata/faults/feeds.csv --rate 700/s --consumer-rate 100/s",
 		"users=5000,top-key=25% --rate 6k/s --consumer-rate 1k/s",
 		"keys=1M,top-key=20% --rate 70MB/s --consumer-rate 10MB/s --record-size 1KB",
 	}
-	for _, input := range inputs[:testmode.BySize(2, len(inputs), len(inputs))] {
+	for _, input := range inputs[:testmode.BySize(2, 2, len(inputs))] {
 		t.Run(input, func(t *testing.T) {
 			t.Parallel()
 			type table struct{ Results, Plans []agreed }
@@ -198,6 +200,7 @@ func TestOverflowHasOneSetOfFigures(t *testing.T) {
 }
 
 func TestComparisonFitsTheWidth(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	for _, input := range []string{"testdata/faults/orders.csv", "example:wikipedia --tenant tenant"} {
 		output := quickShell(t, ".", "keyspread simulate -p 12 --rate 6k/s --consumer-rate 1k/s "+input)
 		checkWidth(t, output)

@@ -44,7 +44,7 @@ func randomRequest(random *rand.Rand) string {
 
 // A plan first says what to do, how loaded the group will be, and when to plan again.
 func TestPlanOpensWithItsAnswer(t *testing.T) {
-	requests := testmode.BySize[uint64](1, 12, 200)
+	requests := testmode.BySize[uint64](1, 6, 200)
 	for seed := range requests {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
@@ -134,7 +134,7 @@ func screenRows(screen string) map[string][]screenRow {
 }
 
 func TestFirstLinesAreTrueOfTheTable(t *testing.T) {
-	for seed := range testmode.BySize[uint64](1, 20, 200) {
+	for seed := range testmode.BySize[uint64](1, 10, 200) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			line := randomComparison(rand.New(rand.NewPCG(seed, 96))) + " --format markdown"

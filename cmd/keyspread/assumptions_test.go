@@ -74,7 +74,10 @@ func answerOf(t *testing.T, args []string) string {
 func TestScreensNameTheDefaultsThatDecide(t *testing.T) {
 	trace := filepath.Join(t.TempDir(), "trace.csv")
 	writeFile(t, trace, burstTrace(burst{"bot", 30, 60, 10}))
-	requests := testmode.FirstIfQuick([]string{
+	requests := []string{
+		"churn example:airports -p 12 --to 48",
+		"plan keys=3000,top-key=18% -p 12 --rate 4k/s --processing-time 4ms --allow-reorder",
+		"simulate example:airports --rate 6000/s -s key-hash",
 		"plan --rate 200MB/s --consumer-rate 40MB/s",
 		"plan --rate 60MB/s --consumer-rate 100kB/s",
 		"plan --rate 90k/s --consumer-rate 20k/s",
@@ -84,18 +87,16 @@ func TestScreensNameTheDefaultsThatDecide(t *testing.T) {
 		"plan keys=50k,top-key=1% -p 12 --rate 7k/s --consumer-rate 1k/s",
 		"plan keys=50k -p 12 --rate 30MB/s --consumer-rate 5MB/s --consumers 4",
 		"plan keys=50k -p 12 --rate 5k/s --processing-time 40ms",
-		"plan keys=3000,top-key=18% -p 12 --rate 4k/s --processing-time 4ms --allow-reorder",
 		"plan keys=3000,top-key=8% --rate 2k/s --consumer-rate 400/s --growth 50%/y --horizon 2y",
 		"plan example:airports -p 12 --rate 20k/s --consumer-rate 2500/s",
 		"plan " + trace + " -p 12 --consumer-rate 20/s",
 		"simulate users=5000,top-key=25% -s key-hash,salted",
-		"simulate example:airports --rate 6000/s -s key-hash",
 		"simulate example:airports --rate 6000/s --consumer-rate 1000/s -s key-hash",
 		"simulate " + trace + " -p 12 --consumer-rate 20/s -s key-hash",
 		"spread example:airports",
-		"churn example:airports -p 12 --to 48",
 		"churn " + trace + " -p 12 --to 24 --rate 100/s --consumer-rate 20/s",
-	})
+	}
+	requests = requests[:testmode.BySize(1, 3, len(requests))]
 	var decided sync.Map // the flags that have changed any answer
 	t.Run("requests", func(t *testing.T) {
 		for i, request := range requests {
@@ -127,6 +128,6 @@ func TestScreensNameTheDefaultsThatDecide(t *testing.T) {
 	})
 	for flag := range numericDefaults {
 		_, changed := decided.Load(flag)
-		assert.Check(t, changed || len(requests) == 1, "no request depends on %s, so nothing has tested that default", flag)
+		assert.Check(t, changed || !testmode.Nightly(), "no request depends on %s, so nothing has tested that default", flag)
 	}
 }

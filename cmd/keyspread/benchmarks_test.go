@@ -33,7 +33,7 @@ var measuredValue = regexp.MustCompile(`\s+\S+ (ns|B|allocs)/op`)
 // TestResultsPage keeps README.md and details.md of bench/results and their charts current. The simulated half comes from a
 // fresh run of the benchmarks, and the measured half from the files that make speed has saved.
 func TestResultsPage(t *testing.T) {
-	testmode.SkipUnlessLong(t)
+	skipUnlessNightlyOrUpdating(t)
 	t.Parallel()
 	fresh := shell(t, "../..", "go test -vet=off -run '^$' -benchtime 1x ./bench -bench .")
 	fresh = measuredValue.ReplaceAllString(fresh, "")
@@ -318,9 +318,10 @@ var (
 	benchmarkFunction = regexp.MustCompile(`(?m)^func (Benchmark\w*)\(`)
 )
 
-// TestDocumentedBenchmarksRun exists because go test prints PASS if -bench matches nothing. The quick version looks for
+// TestDocumentedBenchmarksRun exists because go test prints PASS if -bench matches nothing. The long version looks for
 // a matching function. The nightly version runs the command, which also checks the names of sub-benchmarks.
 func TestDocumentedBenchmarksRun(t *testing.T) {
+	testmode.SkipUnlessLong(t) // The test asks the go command about each command.
 	t.Parallel()
 	commands := map[string]string{} // the values are the files
 	assert.NilError(t, filepath.WalkDir("../..", func(path string, _ fs.DirEntry, err error) error {

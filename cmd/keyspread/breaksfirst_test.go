@@ -49,7 +49,7 @@ func randomPlan(random *rand.Rand, choice plan.Choice) string {
 func TestSimulateConfirmsEachLimit(t *testing.T) {
 	testmode.SkipUnlessLong(t)
 	choices := slices.DeleteFunc(plan.Choices(), func(c plan.Choice) bool { return c == plan.NewKey })
-	for i := range testmode.BySize(0, len(choices), 100) {
+	for i := range testmode.BySize(0, 3, 100) {
 		choice := choices[i%len(choices)]
 		args := randomPlan(rand.New(rand.NewPCG(testmode.Seed(t), uint64(i))), choice)
 		t.Run(fmt.Sprint(i, "-", choice), func(t *testing.T) {

@@ -41,10 +41,10 @@ func TestCompacted(t *testing.T) {
 		runHere(t, exitOK, "scan -o profile.json "+url+policy)
 		writeFile(t, "topic.txt", fmt.Sprintf("Topic: a PartitionCount: 1 Configs: cleanup.policy=%s\n"+
 			"Topic: a Partition: 0 Leader: 1 Replicas: 1 Isr: 1\n", policy))
-		for _, args := range []string{url + policy, "profile.json", "-p 6 profile.json", "--brokers topic.txt"} {
+		for _, args := range []string{url + policy, "profile.json", "-p 6 profile.json", "keys=10 --brokers topic.txt"} {
 			assert.Equal(t, readsCompacted(t, args), want, "%s: %s", policy, args)
 		}
-		churn := shell(t, "", "keyspread churn --verbose --to 2 "+url+policy)
+		churn := runHere(t, exitOK, "churn --verbose --to 2 "+url+policy)
 		alter := "--bootstrap-server " + brokers.ListenAddrs()[0] + " --alter --topic " + policy
 		assert.Equal(t, strings.Contains(churn, alter), !want, churn)
 	}

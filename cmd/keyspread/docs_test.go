@@ -81,13 +81,8 @@ func TestDocumentation(t *testing.T) {
 	}
 }
 
-// quickPage has its commands run at every size. The commands simulate at full length, so all pages take a minute.
-const quickPage = "worked-examples.md"
-
 func checkCommands(t *testing.T, page string, figures []string) {
-	if filepath.Base(page) != quickPage {
-		testmode.SkipUnlessLong(t)
-	}
+	testmode.SkipUnlessLong(t) // The commands simulate at full length.
 	text := readText(t, page)
 	dir := exampleDirectory(t, text)
 	text = consoleBlock.ReplaceAllStringFunc(text, func(block string) string { return runBlock(t, dir, block) })

@@ -23,9 +23,15 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// parseModule returns the syntax of each Go file of the module, apart from tests, by its path.
+var parsedModule map[string]*ast.File
+
+// parseModule returns the syntax of each Go file of the module, apart from tests, by its path. The tests that call it share
+// the result, and so must not be parallel.
 func parseModule(t *testing.T) map[string]*ast.File {
 	t.Helper()
+	if parsedModule != nil {
+		return parsedModule
+	}
 	const template = `{{range .GoFiles}}{{$.Dir}}/{{.}}{{"\n"}}{{end}}`
 	paths, err := exec.Command("go", "list", "-f", template, "github.com/keyspread/keyspread/...").Output()
 	assert.NilError(t, err)
@@ -38,6 +44,7 @@ func parseModule(t *testing.T) map[string]*ast.File {
 		files[path], err = parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
 		assert.NilError(t, err)
 	}
+	parsedModule = files
 	return files
 }
 

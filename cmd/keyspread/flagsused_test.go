@@ -141,11 +141,13 @@ func outcomeOf(t *testing.T, q question, dir string) reply {
 
 // A value is used, or the command says why it cannot be.
 func TestNoFlagIsIgnored(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	t.Parallel()
 	dir := t.TempDir()
 	sources := writeSources(t, dir)
-	commands := testmode.FirstIfQuick([]string{"check", "simulate", "plan", "plot", "verify", "generate"})
-	kinds := testmode.FirstIfQuick([]string{"plan", "description", "counts", "trace", "scenario", "topic"})
+	commands := []string{"check", "simulate", "plan", "plot", "verify", "generate"}
+	kinds := []string{"counts", "plan", "description", "trace", "scenario", "topic"}
+	kinds = kinds[:testmode.BySize(1, 1, len(kinds))]
 	var needed sync.Map // the patterns of cannotMatter that have applied
 	t.Run("flags", func(t *testing.T) {
 		for _, command := range commands {
@@ -168,7 +170,7 @@ func TestNoFlagIsIgnored(t *testing.T) {
 	})
 	for pattern := range cannotMatter {
 		_, applied := needed.Load(pattern)
-		assert.Check(t, applied || testmode.Quick(), "no flag needs the reason for %s", pattern)
+		assert.Check(t, applied || !testmode.Nightly(), "no flag needs the reason for %s", pattern)
 	}
 }
 

@@ -22,7 +22,7 @@ import (
 // TestOverflowInAnyFleet sends the worst four minutes of each trace of [TestBacktest] through the real router, at 3,000
 // records per second. The topic has 36 consumers, of which even load would need 24 at 80%. With -v it prints the scores.
 func TestOverflowInAnyFleet(t *testing.T) {
-	testmode.SkipUnlessLong(t)
+	testmode.SkipUnlessNightly(t)
 	const rate, partitions = 3000.0, 36
 	const consumerRate = rate / 0.8 / 24
 	java, err := partition.Lookup("java")

@@ -74,8 +74,9 @@ func judge(t *testing.T, q question) (j judgement) {
 
 // One question is asked as flags, as a scenario, as a saved plan, and as flags that change another saved plan.
 func TestEveryFormOfAQuestionGivesTheSameFigures(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	t.Parallel()
-	for i := range testmode.BySize[uint64](3, 200, 600) {
+	for i := range testmode.BySize[uint64](0, 12, 600) {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			t.Parallel()
 			q, dir := drawQuestion(rand.New(rand.NewPCG(testmode.Seed(t), i))), t.TempDir()

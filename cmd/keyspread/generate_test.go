@@ -14,6 +14,7 @@ import (
 
 // A plan merges the smallest of many keys, but the records for it must have the keys that the user has described.
 func TestGeneratedPlanHasEveryKey(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	testmode.Sequential(t)
 	dir := t.TempDir()
 	plan, trace := filepath.Join(dir, "plan.json"), filepath.Join(dir, "trace.csv")

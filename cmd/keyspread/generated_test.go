@@ -74,6 +74,7 @@ func TestGeneratedNamesCannotBeDeployed(t *testing.T) {
 }
 
 func TestDescribedPlansWithoutGeneratedNamesCanBeDeployed(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	t.Chdir(t.TempDir())
 	writeFile(t, "named.yaml", "name: named\nconsumers: {service: {rate: 10/s}}\n"+
 		"workload: {keys: 500, rate: 40/s, duration: 10m, hot: [{key: whale, rate: 20/s}]}")

@@ -15,6 +15,7 @@ import (
 	"gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/limits"
@@ -166,6 +167,7 @@ func TestReadingStopsAtTheLimit(t *testing.T) {
 
 // The advice for too many keys must not lead to another refusal.
 func TestAdviceForTooManyKeysWorks(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	keys := filepath.Join(t.TempDir(), "keys.csv")
 	text := []byte("id,shop\n")
 	for i := range 20_000 {

@@ -170,6 +170,7 @@ func percent(utilisation float64) string {
 }
 
 func TestPlotEqualsSimulate(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	for name, arguments := range map[string]string{
 		"description": hotUser,
 		"counts":      "example:airports --rate 20k/s --consumer-rate 1k/s --consumers 6",
@@ -177,7 +178,7 @@ func TestPlotEqualsSimulate(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if name != "description" {
-				testmode.SkipUnlessLong(t)
+				testmode.SkipUnlessNightly(t)
 			}
 			t.Parallel()
 			g, rows := galleryOf(t, arguments), simulatedRows(t, arguments)
@@ -229,6 +230,7 @@ func TestPlotEqualsSimulate(t *testing.T) {
 }
 
 func TestSkewEqualsASweep(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	t.Parallel()
 	skew := galleryOf(t, hotUser+" --chart skew").chart(reports.Skew).Panels[0]
 	assert.Equal(t, skew.Cursors[0].X, 0.25)

@@ -80,7 +80,7 @@ func (p *publishedTable) add(figure, published, ours string, command rune) {
 
 // TestPublishedResults keeps the table of bench/results/published.md current, and the sentences around it true.
 func TestPublishedResults(t *testing.T) {
-	testmode.SkipUnlessLong(t) // The test simulates millions of keys.
+	skipUnlessNightlyOrUpdating(t)
 	testmode.Sequential(t)
 	t.Parallel()
 	table := publishedTable{results: map[rune][]reproduced{}}

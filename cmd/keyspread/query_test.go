@@ -116,7 +116,7 @@ func (c queryCase) compare(t *testing.T, trace, grouped string) {
 }
 
 func TestQueryOnDuckDB(t *testing.T) {
-	testmode.SkipUnlessLong(t)
+	testmode.SkipUnlessNightly(t)
 	for _, c := range queryCases(t) {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()

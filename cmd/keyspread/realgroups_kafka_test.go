@@ -15,8 +15,8 @@ import (
 	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
-// TestPlansHoldForJavaGroups is like TestPlansHoldForFranzGroups, with Java consumers on Apache Kafka. It takes too long
-// for make test-kafka, so its name does not start with TestKafka.
+// TestPlansHoldForJavaGroups is like TestPlansHoldForFranzGroups, with Java consumers on Apache Kafka. It runs after the
+// other tests of make test-kafka-nightly, so its name does not start with TestKafka.
 func TestPlansHoldForJavaGroups(t *testing.T) {
 	testmode.SkipUnlessNightly(t)
 	const startsOfEachKind = 16

@@ -291,6 +291,7 @@ func TestReviewDecides(t *testing.T) {
 // Today's group is at 744% with 9,000 records/s, and so at 744% × 1.6² = 1,906% after two years. Adding the partitions moves
 // 83% of the keys, and the plan's churn is higher because overflow moves further records.
 func TestReviewWithGrowthLabelsBothTimes(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	t.Parallel()
 	page := &plancmd.ReviewPage{File: reviewBy(t, func(root command) command { return root },
 		"keys=3000,top-key=18% -p 24 --rate 9k/s --processing-time 4ms --growth 60%/y --horizon 2y --allow-reorder")}
@@ -374,6 +375,7 @@ func TestEveryReviewHasTheControls(t *testing.T) {
 
 // The plan has fewer consumers than partitions, and threads, so it differs from the lines that have a consumer for each partition.
 func TestChartsOfOverflowWithThreadsAgree(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	t.Parallel()
 	f := reviewOf(t, "keys=8000,top-key=14%% -p 16 --consumers 8 --rate 5k/s --processing-time 2ms --allow-reorder --growth 50%%/y --horizon 2y")
 	best, charts := f.Plans[0], plancmd.View(f).Charts
@@ -400,6 +402,7 @@ func TestReviewJustAboveTheLimit(t *testing.T) {
 
 // The screen and the review compare the same two numbers, in sentences and in tables.
 func TestPlanNearALimitThatIsNotWhole(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	t.Parallel()
 	for flags, want := range map[string][2]string{
 		"--rate 82.4/s --utilisation 82.25%": {"82.4%", "82.25% target"},
@@ -540,6 +543,7 @@ func TestShownScenarioIsEquivalent(t *testing.T) {
 
 // An override that changes nothing shows only in the setup, which repeats the flags.
 func TestOverrideOfInputChangesOnlyItsField(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	t.Parallel()
 	dir := t.TempDir()
 	writeFile(t, filepath.Join(dir, "tenants.csv"), "key,count,tenant\na,900,x\nb,50,y\nc,50,z\n")
@@ -701,6 +705,7 @@ func TestARealTraceGetsTheUsualStrategies(t *testing.T) {
 
 // These 62 keys hash worse than the planner's trials, so a line for bad hashing at twice the rate would run below their own.
 func TestTheLineForBadHashingIsNeverTooLow(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	t.Parallel()
 	var keys strings.Builder
 	for id := range 62 {

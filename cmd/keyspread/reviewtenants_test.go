@@ -9,6 +9,7 @@ import (
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
 
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/plancmd"
 	"github.com/keyspread/keyspread/reports/document"
 )
@@ -25,6 +26,7 @@ func aboutTenants(f *plancmd.File) string {
 }
 
 func TestReviewHasARateForEachLargeTenant(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	t.Parallel()
 	f := reviewOnTwelve(t, "accounts.csv --rate 7k/s")
 	for _, want := range []string{
@@ -46,6 +48,7 @@ func TestReviewHasARateForEachLargeTenant(t *testing.T) {
 }
 
 func TestReviewBlamesTheNoisyTenantAndNotTheLargest(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	t.Parallel()
 	importer := aboutTenants(reviewOnTwelve(t, "importer.csv --rate 6k/s"))
 	assert.Check(t, is.Contains(importer, "The load of org40 delays 36 other tenants."))

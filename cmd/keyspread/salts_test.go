@@ -16,6 +16,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
@@ -103,6 +104,7 @@ func checkedUtilisation(t *testing.T, code int, input string) (utilisation float
 
 // The salts and the utilisations come from an independent murmur2.
 func TestSaltedTopicHasItsRealLoad(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	chosen := planSalts(t, "orders.csv", "-p 12 --rate 6k/s --consumer-rate 1k/s")["user-8831"]
 	assert.DeepEqual(t, chosen, []int{0, 1, 2, 3, 6, 7, 16, 20, 24, 28})
 	file, err := os.Open("plan.json")

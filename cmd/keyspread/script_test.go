@@ -132,6 +132,20 @@ func TestLongScripts(t *testing.T) {
 	runScripts(t, findScripts(t, "script/long"), false)
 }
 
+// These scripts make many whole plans, each of which takes about a second.
+func TestNightlyScripts(t *testing.T) {
+	skipUnlessNightlyOrUpdating(t)
+	runScripts(t, findScripts(t, "script/nightly"), false)
+}
+
+// skipUnlessNightlyOrUpdating is for a nightly test that has golden files, which make golden must still write.
+func skipUnlessNightlyOrUpdating(t *testing.T) {
+	t.Helper()
+	if !golden.FlagUpdate() {
+		testmode.SkipUnlessNightly(t)
+	}
+}
+
 // fixtures are the directories that a script reaches through variables, such as $INPUTS.
 var fixtures = map[string]string{
 	"BENCH":    "internal/comparecmd/testdata",
@@ -209,7 +223,7 @@ func TestScriptsDoNotDependOnWording(t *testing.T) {
 	threeWords := regexp.MustCompile(`^(! )?(stdout|stderr|grep) (-count=\d+ )?'[^']*[A-Za-z]+(( |\\s\+?)[A-Za-z]+){2}`)
 	// "! exec" accepts any exit code, even that of a crash. And make test-long would not run the lines after [!short].
 	vague := regexp.MustCompile(`^(! exec keyspread|\[!?short\])`)
-	for _, s := range slices.Concat(findScripts(t, "script"), findScripts(t, "script/cases"), findScripts(t, "script/long")) {
+	for _, s := range slices.Concat(findScripts(t, "script"), findScripts(t, "script/*")) {
 		path := s.path
 		archive, err := txtar.ParseFile(path)
 		assert.NilError(t, err)
@@ -218,7 +232,7 @@ func TestScriptsDoNotDependOnWording(t *testing.T) {
 				t.Errorf("%s:%d: asserts a phrase; use json or finding, and golden for the wording", path, i+1)
 			}
 			if vague.MatchString(line) {
-				t.Errorf("%s:%d: use exits CODE for a failure, and a script in long/ for a slow command", path, i+1)
+				t.Errorf("%s:%d: use exits CODE for a failure, and a script in long/ or nightly/ for a slow command", path, i+1)
 			}
 		}
 	}

@@ -33,11 +33,11 @@ func randomTrace(random *rand.Rand) string {
 
 // DuckDB exports each trace with another name and type of its time, other columns in any order, and in each format.
 func TestRenamedTimesKeepTheVerdict(t *testing.T) {
-	testmode.SkipUnlessLong(t)
+	testmode.SkipUnlessNightly(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	pick := func(list ...string) string { return list[random.IntN(len(list))] }
 	answered, asked := 0, 0
-	for range testmode.BySize(0, 6, 100) {
+	for range 100 {
 		dir := t.TempDir()
 		trace := filepath.Join(dir, "trace.csv")
 		writeFile(t, trace, randomTrace(random))

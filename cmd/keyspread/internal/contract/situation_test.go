@@ -35,10 +35,10 @@ func growingPlan(t *testing.T, before int) *contract.Contract {
 	return contracts[0]
 }
 
-// steadyInput has a rate for three minutes, evenly from 60,000 keys.
+// steadyInput has a rate for three minutes, evenly from 12,000 keys.
 func steadyInput(t *testing.T, rate int64) *formats.Input {
 	t.Helper()
-	const keys = 60_000
+	const keys = 12_000
 	counter, in := traffic.NewCounter(), new(traffic.Traffic)
 	for minute := range time.Duration(3) {
 		for i := range keys {
@@ -112,6 +112,7 @@ func TestUtilisationWithoutAPlan(t *testing.T) {
 
 // The plan fits its 48 partitions, but not the 4 that the sample's topic has.
 func TestUtilisationJudgesTheRealCount(t *testing.T) {
+	steady := steadyInput(t, 1000)
 	for name, test := range map[string]struct {
 		before, to, stated int
 		scanned            string
@@ -126,7 +127,7 @@ func TestUtilisationJudgesTheRealCount(t *testing.T) {
 		"a stated count":                      {before: 4, stated: 96, want: 96},
 		"ignored partitions":                  {before: 4, scanned: "orders", hidden: true, want: 48},
 	} {
-		c, in := growingPlan(t, test.before), steadyInput(t, 1000)
+		c, in := growingPlan(t, test.before), &formats.Input{Traffic: new(*steady.Traffic)}
 		if !test.hidden {
 			in.Traffic.Observed = &traffic.Observed{Partitions: 4}
 			in.Traffic.Findings = []finding.Finding{{Code: formats.OtherCount, Count: 48, Partitions: 4}}

@@ -6,6 +6,7 @@ import (
 
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
@@ -18,7 +19,10 @@ func TestTheWayToChangeADescriptionRuns(t *testing.T) {
 		}
 		return err
 	}
-	descriptions := []string{"top-key=1%", "top-key=0.001%", "zipf:1.1", "keys=3", "tenants=4", "tenants=400,top-tenant=0.5%"}
+	descriptions := []string{"keys=3"}
+	if !testmode.Quick() { // Each of these has a million keys.
+		descriptions = append(descriptions, "top-key=1%", "top-key=0.001%", "zipf:1.1", "tenants=4", "tenants=400,top-tenant=0.5%")
+	}
 	for _, keys := range []string{"keys=50", "keys=9k", "users=9k,top-key=0.3%", "keys=9k,top-key=25%", "zipf:1.1,keys=9k", "uniform,keys=9k"} {
 		for _, tenants := range []string{
 			"", ",tenants=4", ",tenants=40", ",tenants=2000", ",tenants=40,top-tenant=30%", ",tenants=400,top-tenant=0.5%",

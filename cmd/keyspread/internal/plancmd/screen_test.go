@@ -8,6 +8,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/reports/document"
 )
@@ -25,6 +26,7 @@ func TestOnlyScreenSimulatesSlowRecords(t *testing.T) {
 
 // The ordinary screen saves the simulations that it would not show, so it must read like that of the whole plan.
 func TestOnlyScreenChangesNoWord(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	saved := 0
 	for _, name := range slices.Sorted(maps.Keys(cases)) {
 		planned := func(onlyScreen bool) *File {

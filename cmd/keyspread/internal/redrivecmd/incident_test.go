@@ -368,6 +368,7 @@ func TestBroadPolicy(t *testing.T) {
 // Ten records arrive in each tick, and ten are replayed. If those are the newest, the first five stay.
 // An alert on the depth never fires, but one on the age does.
 func TestSlowLeak(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	testmode.RaceNightly(t)
 	const tick, maxAge = time.Second, 50
 	for name, newestFirst := range map[string]bool{"LIFO": true, "FIFO": false} {
@@ -391,7 +392,7 @@ func TestSlowLeak(t *testing.T) {
 			arrive(5, start)
 			ageAlert := 0
 			ticks := 100
-			if !newestFirst || testmode.Quick() {
+			if !newestFirst || !testmode.Nightly() {
 				ticks = maxAge + 1 // Every tick is alike, so the run can stop where a leak raises the alert.
 			}
 			for i := 1; i <= ticks; i++ {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
@@ -248,6 +249,7 @@ func TestWhichResultsGetAWindow(t *testing.T) {
 
 // TestWindowOfLargeTrace has a burst that fixed minutes would cut in two, through a pipe, and also with too little memory for the trace.
 func TestWindowOfLargeTrace(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	window := func(rows int, memory int64) *placement.Window {
 		var trace strings.Builder
 		trace.WriteString("time,key\n")

@@ -345,7 +345,7 @@ func TestBufferBoundaries(t *testing.T) {
 	}
 	for _, input := range []string{plain.String(), quoted.String()} {
 		var want []string
-		for size := 1; size < 200; size++ {
+		for size := 1; size < testmode.BySize(16, 70, 200); size++ {
 			for mode, r := range map[string]io.Reader{
 				"at once":      strings.NewReader(input),
 				"byte by byte": iotest.OneByteReader(strings.NewReader(input)),
@@ -365,7 +365,7 @@ func TestBufferBoundaries(t *testing.T) {
 }
 
 func TestTooLong(t *testing.T) {
-	testmode.SkipUnlessLong(t)
+	testmode.SkipUnlessNightly(t)
 	fits := strings.Repeat("x", maxLine)
 	for _, test := range []struct {
 		label, name, input, want string

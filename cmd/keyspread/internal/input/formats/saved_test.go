@@ -307,11 +307,14 @@ func TestAmbiguousTimes(t *testing.T) {
 	}
 
 	// Only a row far beyond the first ones shows the order, and the pipe is too long to stay in memory.
-	const rows, step = 200_000, 6 * time.Second
-	want := answerOf(trace("time", rows, every(step, time.RFC3339)), "x", Options{})
-	for _, layout := range []string{"01/02/2006 15:04:05", "2/1/2006 15:04:05"} {
-		assert.Check(t, answerOf(trace("time", rows, every(step, layout)), "x", Options{}) == want, layout)
-	}
+	t.Run("long pipe", func(t *testing.T) {
+		testmode.SkipUnlessLong(t)
+		const rows, step = 200_000, 6 * time.Second
+		want := answerOf(trace("time", rows, every(step, time.RFC3339)), "x", Options{})
+		for _, layout := range []string{"01/02/2006 15:04:05", "2/1/2006 15:04:05"} {
+			assert.Check(t, answerOf(trace("time", rows, every(step, layout)), "x", Options{}) == want, layout)
+		}
+	})
 }
 
 func TestChangedKeys(t *testing.T) {

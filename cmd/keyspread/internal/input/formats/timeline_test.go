@@ -7,10 +7,13 @@ import (
 	"testing"
 
 	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 )
 
 // Buckets of hours would hide a burst, so a long trace must either fit or be refused.
 func TestLongTraceBeyondMemory(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	trace := "time,key\n" + manyLines(250_000, func(i int) string { return fmt.Sprint(1773482400+10*i, ",k", i%50) })
 	_, err := loadSaved(trace, "x", Options{Memory: NewMemoryLimit(32 << 20)})
 	assert.ErrorIs(t, err, ErrMemory)
