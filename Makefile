@@ -1,6 +1,7 @@
 GO       ?= go
 FUZZTIME ?= 30s
 ROUNDS   ?= 3
+PACKAGES ?= ./...
 CASES    ?= .
 RUNS     ?= 3
 AT_ONCE  ?= 4
@@ -26,6 +27,9 @@ GO_TEST = $(GO) test -vet=off
 packages_with = $$($(GO) list -f '{{.Dir}}' ./... | while read -r dir; do \
 	if grep -qsE '$(1)' "$$dir"/$(2); then echo ".$${dir\#"$(CURDIR)"}"; fi; done)
 
+# Compiling takes longer than the tests do, and nobody attaches a debugger to what make builds.
+export GOFLAGS := $(filter-out -gcflags=all=-dwarf=false,$(shell $(GO) env GOFLAGS)) -gcflags=all=-dwarf=false
+
 # Tests, the linker and the linter make much garbage, so this saves up to a quarter of their time.
 test test-random test-long test-nightly race race-build race-nightly golden lint: export GOGC ?= 400
 
@@ -33,25 +37,32 @@ test test-random test-long test-nightly race race-build race-nightly golden lint
 test-long race fidelity record-lag results measure-dedup golden: export KEYSPREAD_LONG = 1
 test-nightly race-nightly test-spark: export KEYSPREAD_NIGHTLY = 1
 
-# make race takes the packages that start goroutines. It leaves out the planner, the command and fidelity, whose
-# quick tests are mostly arithmetic. The tests of package bench run the planner's background simulations.
-CONCURRENT = $$(echo "$(call packages_with,^[[:space:]]+go [a-z]|\.Go[^A-Za-z],*.go)" | grep -vE '/(plan|keyspread|fidelity)$$')
+# make race takes the consumer, the dedup stores and the journal of redrive.
+RACE = ./bench/consumer/... ./bench/dedup/... ./cmd/keyspread/internal/redrivecmd/journal
 
-# make race-nightly also takes the command, and the packages that only use synchronisation.
-SYNCHRONISED = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.XTestImports}}' ./... | \
-	sed -nE 's/ .*[[ /]sync[] /].*//p' | grep -v '/bench/plan$$')
+# make race-nightly takes the packages that start goroutines or synchronise them. It leaves out the planner, whose tests
+# are mostly arithmetic. The tests of package apitest run the planner's background simulations.
+CONCURRENT = $$(echo "$(call packages_with,^[[:space:]]+go [a-z]|\.Go[^A-Za-z]|"(golang.org/x/)?sync["/],*.go)" | grep -vFx ./bench/plan) \
+	./bench/internal/apitest
 
 # The tests in these packages compare measured times with predicted ones, so they get the processor first.
-KAFKA_TIMED = ./cmd/keyspread/internal/kafka/fidelity ./cmd/keyspread/internal/simulatecmd/verify
-KAFKA_TEST = $(GO_TEST) -tags kafka -count 1 -timeout 20m
+FIDELITY = ./cmd/keyspread/internal/kafka/fidelity
+KAFKA_TIMED = $(FIDELITY) ./cmd/keyspread/internal/simulatecmd/verify
+KAFKA_FLAGS = -vet=off -tags kafka -count 1 -timeout 30m
+KAFKA_TEST = $(GO) test $(KAFKA_FLAGS)
+WITH_KAFKA = $(GO) run ./bench/testsupport/servertest/withkafka $(MAKE) --no-print-directory -k
 
-.PHONY: help demo build dist jar image test test-random test-long test-nightly test-kafka kafka-loop kafka-waiting \
-	kafka-timed kafka-others kafka-payments race race-build race-nightly fuzz bench speed results measure-dedup test-platforms \
-	test-release test-image test-spark test-browser fidelity record-lag bench-memory bench-ci bench-nightly bench-check \
-	speed-commands vectors golden lint
+# matched runs a go test that selects tests by name. It fails if none has that name, whereas go test would pass.
+matched = output=$$($(1) 2>&1); status=$$?; echo "$$output"; [ $$status = 0 ] && ! echo "$$output" | grep -q 'no tests to run'
+
+.PHONY: help demo build dist jar image test test-random test-long test-nightly test-peers test-kafka kafka-rollout kafka-crash \
+	kafka-consumer test-kafka-nightly kafka-loop kafka-waiting kafka-timed kafka-others kafka-payments kafka-libraries \
+	race race-build race-nightly fuzz bench speed results measure-dedup test-platforms test-release test-image test-spark \
+	test-browser test-browser-nightly fidelity record-lag bench-memory bench-ci bench-nightly bench-check speed-commands \
+	vectors golden lint
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-20s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 # These are the two examples of the README.
 DEMO_HOT_USER  = users=5000,top-key=25%,others=equal --partitions 12 --rate 6000/s --consumer-rate 1000/s
@@ -106,20 +117,18 @@ test-random: ## run the quick tests with random seeds; repeat a failure with RAP
 
 test-long: ## run the tests that make test skips or makes smaller; needs git, Python 3.15 and the servers of .ci/services
 	$(GO) test -C .ci/tools -vet=off ./...
-	long=$$($(call tool,longtests) .) && $(GO_TEST) -timeout 45m $$long
-	$(GO_TEST) -short -tags purego ./partition/internal/bulkhash ./partition/keytable
+	long=$$($(call tool,longtests) .) && $(GO_TEST) -timeout 30m $$long
+
+test-nightly: ## run the tests of PACKAGES at their largest size; needs what test-long needs
+	$(GO_TEST) -timeout 90m $(PACKAGES)
+
+test-peers: ## check the benchmarks that compare keyspread with other libraries
 	$(GO) test -C bench/results/peers -vet=off $(PEERS_WITHOUT_CGO)
 
-test-nightly: ## run all tests at their largest size, and those of Spark, Java's groups and its dead-letter libraries; needs what test-kafka needs
-	$(GO_TEST) -timeout 1h ./...
-	$(KAFKA_TEST) -run '^TestJavaLibraries$$' ./bench/consumer/deadletter/headers
-	$(KAFKA_TEST) -run '^TestPlansHoldForJavaGroups$$' ./cmd/keyspread
-	$(GO) test -C $(PAYMENTS) -vet=off -tags kafka -count 1 -timeout 20m . -payments 100000
-	$(MAKE) test-spark
-
-test-platforms: ## compile the tests for other systems
+test-platforms: ## compile the tests for other systems, and run those of the hashes without assembly
 	GOOS=windows GOARCH=386 $(GO) vet ./...
 	GOOS=darwin GOARCH=arm64 $(GO) vet ./bench/testsupport/servertest
+	$(GO_TEST) -short -tags purego ./partition/internal/bulkhash ./partition/keytable
 
 test-release: ## check make dist, and go install of the last commit; needs JDK 25 and Maven 3.10
 	.ci/release-test
@@ -128,12 +137,26 @@ test-image: image ## check that the image reports its version, and can write a r
 	$(DOCKER) run --rm $(IMAGE):$(VERSION) --version | grep -Fx 'keyspread version $(VERSION)'
 	$(DOCKER) run --rm $(IMAGE):$(VERSION) plan kafka://demo/orders -o review.html
 
-test-kafka: ## run the tests against Apache Kafka; needs JDK 25, Maven 3.10, Python 3.15, OpenSSL, Redis and Postgres
-	$(GO) run ./bench/testsupport/servertest/withkafka $(MAKE) --no-print-directory -k -j 1 kafka-loop kafka-waiting
+test-kafka: ## follow printed steps and crash a consumer on Apache Kafka; needs JDK 25, Maven 3.10, Python 3.15, Redis and Postgres
+	$(WITH_KAFKA) -j 3 kafka-rollout kafka-crash kafka-consumer
+
+# The first test compares measured times with predicted ones, so it gets the processor first.
+kafka-rollout:
+	$(call matched,$(KAFKA_TEST) -run '^TestKafkaLoop$$/^plan-partitions$$' $(FIDELITY))
+	$(call matched,nice -n 5 $(KAFKA_TEST) -run '^TestKafkaJava$$/^(SamePlans|Producer)$$' ./partition/deploy)
+
+kafka-crash:
+	$(call matched,nice -n 5 $(GO) test -C $(PAYMENTS) $(KAFKA_FLAGS) -run '^TestKafkaCrashesWithThreads$$' .)
+
+kafka-consumer:
+	$(call matched,nice -n 5 $(KAFKA_TEST) -run '^TestKafka' ./bench/consumer)
+
+test-kafka-nightly: ## run all tests against Apache Kafka; needs what test-kafka needs, and OpenSSL
+	$(WITH_KAFKA) -j 1 kafka-loop kafka-waiting kafka-libraries
 
 # This test runs about ten JVMs, which fill two cores. Beside it, a broker at a lower priority needs minutes to start.
 kafka-loop:
-	$(KAFKA_TEST) -run '^TestKafkaLoop$$' ./cmd/keyspread/internal/kafka/fidelity
+	$(KAFKA_TEST) -run '^TestKafkaLoop$$' $(FIDELITY)
 
 # The other tests mostly wait, so three groups of them run side by side on one broker.
 kafka-waiting:
@@ -147,13 +170,20 @@ kafka-others:
 		$$(echo "$(call packages_with,^//go:build kafka,*_test.go)" | grep -vFx $(addprefix -e ,$(KAFKA_TIMED)))
 
 kafka-payments:
-	nice -n 5 $(GO) test -C $(PAYMENTS) -vet=off -tags kafka -count 1 -timeout 20m .
+	nice -n 5 $(GO) test -C $(PAYMENTS) $(KAFKA_FLAGS) . -payments 100000
+
+kafka-libraries:
+	$(call matched,$(KAFKA_TEST) -run '^TestJavaLibraries$$' ./bench/consumer/deadletter/headers)
+	$(call matched,KEYSPREAD_NIGHTLY=1 $(KAFKA_TEST) -run '^TestPlansHoldForJavaGroups$$' ./cmd/keyspread)
 
 test-spark: ## compare the Spark job with scan, and run the SQL query on Spark; needs JDK 25, Maven 3.10 and Python 3.15
 	$(GO_TEST) -tags spark -count 1 -timeout 20m -run '^TestSparkAgrees' ./cmd/keyspread
 
-test-browser: ## test the HTML output in Chromium; needs Node.js 26; SCREENSHOTS=DIR saves the pages
-	$(GO) test -C reports/html/browser -vet=off -count 1 -timeout 20m . -screenshots '$(abspath $(SCREENSHOTS))'
+test-browser: ## test one page of each kind in Chromium; needs Node.js 26
+	$(GO) test -C reports/html/browser -vet=off -count 1 .
+
+test-browser-nightly: ## test all pages in Chromium; SCREENSHOTS=DIR saves them
+	$(GO) test -C reports/html/browser -vet=off -count 1 -timeout 30m . -all -screenshots '$(abspath $(SCREENSHOTS))'
 
 fidelity: ## measure the CASES with Java clients, RUNS times and AT_ONCE at a time, and update the accuracy table
 	$(GO) test -tags kafka -count 1 -v -timeout 3h -run '^TestFidelity$$' ./cmd/keyspread/internal/kafka/fidelity \
@@ -164,16 +194,16 @@ record-lag: ## record the lag situations in CASES for make test, in five minutes
 	$(KAFKA_TEST) -run '^TestRecordLag$$/$(value CASES)' ./cmd/keyspread/internal/kafka/fidelity
 	$(GO) test ./cmd/keyspread/internal/kafka/fidelity -update
 
-race: ## run the concurrent tests with the race detector; needs Redis and Postgres
-	$(GO_TEST) -race -short -timeout 40m $(CONCURRENT)
-	$(GO_TEST) -race -run '^TestStore$$' ./bench/dedup/redis ./bench/dedup/postgres
+race: ## run the tests of the consumer and the stores with the race detector; needs Redis and Postgres
+	$(GO_TEST) -race -short $(RACE)
+	$(call matched,$(GO_TEST) -race -run '^TestStore$$' ./bench/dedup/redis ./bench/dedup/postgres)
 
-race-nightly: ## also run the slow tests with the race detector
-	$(GO_TEST) -race -short -timeout 1h $(CONCURRENT) $(SYNCHRONISED)
+race-nightly: ## run all concurrent tests with the race detector, the slow ones too
+	$(GO_TEST) -race -short -timeout 1h $(CONCURRENT)
 
-# Compiling is half of make race. This target only fills the build cache, so that .ci/run can do so while tests wait.
+# Compiling is most of make race. This target only fills the build cache, so that .ci/run can do so while tests wait.
 race-build:
-	$(GO) list -race -test -export $(CONCURRENT) > /dev/null
+	$(GO) list -race -test -export $(RACE) > /dev/null
 
 fuzz: ## run each fuzz target for FUZZTIME
 	@sh .ci/fuzz $(FUZZTIME)
@@ -197,7 +227,7 @@ bench-nightly: build ## like bench-ci, for the commands on a trace of two millio
 	GOFLAGS="$$($(GO) env GOFLAGS) -tags=large" bin/keyspread compare --base '$(or $(BASE),main)' --count 10 --bench '^BenchmarkLargeTrace$$' \
 		$(if $(GITHUB_ACTIONS),--github) ./bench/results
 
-# make test-long runs the two slowest benchmarks, and checks their output too.
+# make test-nightly runs the two slowest benchmarks, and checks their output too.
 bench-check: build ## run each short benchmark once, and check the allocations in bench/results/allocs.txt
 	$(GO_TEST) -run '^$$' -bench . -skip '^Benchmark(Strategy|Dedup)$$' -benchtime 1x $(call packages_with,^func Benchmark,*_test.go)
 	@mkdir -p out

@@ -17,7 +17,7 @@ jobs:
       fail-fast: false
       matrix:
         targets:
-          - test demo bench-check
+          - test demo
           - lint
           - test-long
           - race

@@ -33,7 +33,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test-nightly, race-nightly]
+        target: [test-nightly, race-nightly, test-kafka-nightly, test-browser-nightly, test-spark, test-peers, bench-check]
     steps:
       - uses: actions/checkout@v7
         with:

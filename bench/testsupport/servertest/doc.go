@@ -14,6 +14,6 @@
 // [SharedKafka] returns an Apache Kafka broker on loopback. Tests that kill a broker, or need other settings, start
 // their own with [Kafka]. [Java], [Python] and [Spark] run real clients against it. They need
 // JDK 25, Maven 3.10 and Python 3.15, and download the rest to keyspread-test in [os.UserCacheDir]. Tests that use them
-// have the build tag kafka and a name that starts with TestKafka. Run them with make test-kafka. For Spark, these are
-// the tag spark, TestSpark and make test-spark. [DuckDB] needs only Python, and no tag.
+// have the build tag kafka and a name that starts with TestKafka. Run them with make test-kafka-nightly. For Spark, these
+// are the tag spark, TestSpark and make test-spark. [DuckDB] needs only Python, and no tag.
 package servertest

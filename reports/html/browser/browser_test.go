@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -34,6 +35,8 @@ import (
 	"github.com/keyspread/keyspread/reports/document"
 	"github.com/keyspread/keyspread/reports/html"
 )
+
+var allPages = flag.Bool("all", false, "test every page, and not only one of each kind")
 
 var screenshots = flag.String("screenshots", "", "save the pages, screenshots and PDFs in this absolute `directory`")
 
@@ -74,6 +77,9 @@ var testPages = []testPage{
 		command: "plan hostile.csv --key-encoding raw -p 3 --rate 100/s --consumer-rate 40/s --choice salted --verbose"},
 	{name: "hostile-check", hostile: true, exit: exitCheckFailed, command: "check contract.yaml hostile.csv --key-encoding raw"},
 }
+
+// pageOfEachKind names the pages of a run without -all: a review, a gallery of charts, a failed check and hostile names.
+var pageOfEachKind = []string{"healthy", "hostile-plot", "hostile-check"}
 
 // Each hostile name contains "sEcret", by which a leak is recognised.
 var hostileNames = []string{
@@ -136,6 +142,9 @@ func TestBrowser(t *testing.T) {
 	writeHostileInputs(t)
 	for _, page := range testPages {
 		t.Run(page.name, func(t *testing.T) {
+			if !slices.Contains(pageOfEachKind, page.name) {
+				skipUnlessAll(t)
+			}
 			path := filepath.Join(cmp.Or(*screenshots, t.TempDir()), page.name+".html")
 			assert.NilError(t, os.MkdirAll(filepath.Dir(path), 0o755))
 			mustExit(t, page.command+" -o "+path, page.exit)
@@ -206,6 +215,12 @@ func TestBrowser(t *testing.T) {
 		assert.NilError(t, err)
 		assert.Equal(t, value[string](b, `document.activeElement.value`), command)
 	})
+}
+
+func skipUnlessAll(t *testing.T) {
+	if !*allPages {
+		t.Skip("runs in make test-browser-nightly")
+	}
 }
 
 // fetchAxe returns the source of axe-core. Npm keeps the package in its cache.

@@ -81,6 +81,9 @@ func testWhatIf(t *testing.T, chromium context.Context) {
 		{"threads", "Give each consumer", "example:npm", "--processing-time 50ms --consumers 5", 2000, 20},
 	} {
 		t.Run(c.choice, func(t *testing.T) {
+			if c.choice != "partitions" {
+				skipUnlessAll(t)
+			}
 			path := filepath.Join(cmp.Or(*screenshots, t.TempDir()), "what-if-"+c.choice+".html")
 			command := fmt.Sprintf("plan %s -p 12 --rate %g %s --choice %s -o ", c.input, c.rate, c.flags, c.choice)
 			mustExit(t, command+path, 0)

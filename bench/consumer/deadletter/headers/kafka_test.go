@@ -22,7 +22,7 @@ import (
 
 // TestJavaLibraries checks the dead letters of the Java libraries, in the versions of testdata/*.pom.xml and
 // bench/testsupport/servertest/testdata/pom.xml. With -update, it saves them for [TestCapturedLetters].
-// Those versions are fixed, so this test runs only in make test-nightly.
+// Those versions are fixed, so this test runs only in make test-kafka-nightly.
 func TestJavaLibraries(t *testing.T) {
 	cluster := servertest.Kafka(t, servertest.KafkaOptions{Properties: map[string]string{"log.retention.ms": "-1"}})
 	deadLetterTopics := []string{

@@ -17,7 +17,7 @@ import (
 	"github.com/keyspread/keyspread/bench/testsupport/servertest"
 )
 
-// Every fault strikes inside a transaction, however many payments there are. make test-nightly books 100,000.
+// Every fault strikes inside a transaction, however many payments there are. make test-kafka-nightly books 100,000.
 var payments = flag.Int("payments", 30_000, "number of payments for static members; the other crash tests book half as many")
 
 // Static members book one payment at a time, through 10 graceful restarts, a bad release, 100 SIGKILLs, a

@@ -238,7 +238,7 @@ The table compares that truth with the answer of keyspread's diagnosis.
 A percentage is a load against the consumers' capacity. Topics have 6 partitions,
 a record takes 20 ms, and the members are Java consumers with default settings, unless the row says otherwise. The
 answers come from [recordings](../../cmd/keyspread/internal/kafka/fidelity/testdata/recorded) of a broker, replayed until the diagnosis ends the watch.
-` + "`make test-kafka`" + ` runs those with a quick answer again, with the commands ` + "`lag` and `plan`" + `.
+` + "`make test-kafka-nightly`" + ` runs those with a quick answer again, with the commands ` + "`lag` and `plan`" + `.
 Where offsets look the same for two causes, the right answer is cannot-tell, with the true cause as a candidate. The
 diagnosis was developed with these recordings at hand, so expect it to do less well on other situations.
 
