@@ -119,11 +119,11 @@ func inputs(t *testing.T) (list []input) {
 	return list
 }
 
-// sweptInputs is like inputs, but a quick run has only one for each way to get the rates. The others vary the keys, the unit or
-// the group.
+// sweptInputs is like inputs, but below the nightly size it has only one for each way to get the rates. The others vary the
+// keys, the unit or the group.
 func sweptInputs(t *testing.T) []input {
 	ways := []string{"description", "replay", "sample", "scenario"}
-	return slices.DeleteFunc(inputs(t), func(in input) bool { return testmode.Quick() && !slices.Contains(ways, in.name) })
+	return slices.DeleteFunc(inputs(t), func(in input) bool { return !testmode.Nightly() && !slices.Contains(ways, in.name) })
 }
 
 func busiest(loads []metrics.ConsumerLoad) metrics.ConsumerLoad {

@@ -22,6 +22,7 @@ import (
 )
 
 // wikipediaForms returns experiments for a real trace with bursts: replayed, scaled with its bursts, and as counts alone.
+// A quick run has only the second form.
 func wikipediaForms(t *testing.T) map[string]*bench.Experiment {
 	workloads := strategytest.Workloads()
 	i := slices.IndexFunc(workloads, func(w strategytest.Workload) bool { return w.Name == "wikipedia" })
@@ -31,11 +32,15 @@ func wikipediaForms(t *testing.T) map[string]*bench.Experiment {
 		group := bench.Group{Service: sim.Service{Rate: consumerRate}}
 		return &bench.Experiment{Traffic: t, Topic: partition.Topic{Partitions: 12}, Group: group}
 	}
-	return map[string]*bench.Experiment{
+	forms := map[string]*bench.Experiment{
 		"replayed": experiment(&traffic.Traffic{Keys: keys, Trace: trace}, 0.5),
 		"scaled":   experiment(&traffic.Traffic{Keys: keys, Trace: trace, PeakRate: 6000, Duration: 10 * time.Second}, 1000),
 		"counted":  experiment(&traffic.Traffic{Keys: keys, Rate: 6000, Duration: 10 * time.Second}, 1000),
 	}
+	if testmode.Quick() {
+		return map[string]*bench.Experiment{"scaled": forms["scaled"]}
+	}
+	return forms
 }
 
 // figures are the balance, the ordering loss and the churn of a result.
@@ -59,9 +64,6 @@ func TestObservedRouterGetsTheFiguresOfOurs(t *testing.T) {
 	testmode.RaceNightly(t)
 	online := strategy.HotSelection{Detect: "online"}
 	for form, e := range wikipediaForms(t) {
-		if testmode.Quick() && form != "scaled" {
-			continue
-		}
 		for _, s := range []strategy.Strategy{
 			&strategy.KeyHash{}, &strategy.Salted{Choose: "round-robin"}, &strategy.Salted{Chosen: true},
 			&strategy.Salted{HotSelection: online}, &strategy.Isolated{}, &strategy.Pinned{},

@@ -55,7 +55,7 @@ type upgrade struct {
 }
 
 func TestUpgrade(t *testing.T) {
-	testmode.SkipUnlessLong(t)
+	testmode.SkipUnlessNightly(t)
 	t.Parallel()
 	program := buildPrevious(t)
 	for name, test := range map[string]func(*testing.T, upgrade){

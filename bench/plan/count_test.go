@@ -148,6 +148,7 @@ func TestCountIsKeptByTheNextPlan(t *testing.T) {
 // With few keys, the generated names can be far luckier than real ones. A plan, its simulation and the saved plan must
 // all have the median, whatever the seed.
 func TestGeneratedKeysHaveTheMedianLoad(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	const description = "keys=50,top-key=10%"
 	input := described(t, description)
 	for _, d := range testmode.FirstIfQuick([]plan.Demand{{}, {Partitions: 32, Consumers: 16, Choice: plan.Today}}) {

@@ -17,7 +17,7 @@ import (
 
 // forGrowingRequests runs a test on skewed keys that grow, under any assignor. Every third request has a tight limit.
 func forGrowingRequests(t *testing.T, test func(request, *plan.Advice)) {
-	for seed := range testmode.BySize(0, 6, 100) {
+	for seed := range testmode.BySize(0, 3, 100) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(uint64(seed), 142))

@@ -501,6 +501,7 @@ func (s *situation) tolerance(figure string) float64 {
 
 // The mean shares of this trace would give 82%.
 func TestLibraryScalesATraceWithItsBursts(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	packed, err := os.ReadFile("testdata/faults/bursts.csv.gz")
 	assert.NilError(t, err)
 	text, err := gzip.NewReader(bytes.NewReader(packed))

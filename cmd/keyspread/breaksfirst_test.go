@@ -47,9 +47,9 @@ func randomPlan(random *rand.Rand, choice plan.Choice) string {
 
 // TestSimulateConfirmsEachLimit runs the commands that --verbose prints.
 func TestSimulateConfirmsEachLimit(t *testing.T) {
-	testmode.SkipUnlessLong(t)
+	testmode.SkipUnlessNightly(t)
 	choices := slices.DeleteFunc(plan.Choices(), func(c plan.Choice) bool { return c == plan.NewKey })
-	for i := range testmode.BySize(0, 3, 100) {
+	for i := range 100 {
 		choice := choices[i%len(choices)]
 		args := randomPlan(rand.New(rand.NewPCG(testmode.Seed(t), uint64(i))), choice)
 		t.Run(fmt.Sprint(i, "-", choice), func(t *testing.T) {

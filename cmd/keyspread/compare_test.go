@@ -261,6 +261,7 @@ func (c comparison) names() string {
 }
 
 func TestCompareBaseSkipsWhatTheChangeCannotAffect(t *testing.T) {
+	testmode.SkipUnlessNightly(t)
 	t.Parallel()
 	s := newExactShop(t)
 	for _, c := range []struct{ file, text, want string }{
@@ -285,6 +286,7 @@ func TestCompareBaseSkipsWhatTheChangeCannotAffect(t *testing.T) {
 }
 
 func TestCompareBaseFollowsTheList(t *testing.T) {
+	testmode.SkipUnlessNightly(t)
 	t.Parallel()
 	s := newExactShop(t)
 	const list = "benchmarks:\n  - {package: ./price, bench: Price}\n  - {package: ./tax}\n"

@@ -325,7 +325,7 @@ func TestHelp(t *testing.T) {
 		all += "$ " + path + " --help\n" + help.String() + "\n"
 		if _, examples, ok := strings.Cut(c.help, "Examples:\n"); ok {
 			t.Run(path, func(t *testing.T) {
-				testmode.SkipUnlessLong(t)
+				testmode.SkipUnlessNightly(t)
 				t.Parallel()
 				shell(t, t.TempDir(), "kcat() { echo 3 user-8831; }\n"+examples)
 			})

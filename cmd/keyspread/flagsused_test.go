@@ -147,7 +147,9 @@ func TestNoFlagIsIgnored(t *testing.T) {
 	sources := writeSources(t, dir)
 	commands := []string{"check", "simulate", "plan", "plot", "verify", "generate"}
 	kinds := []string{"counts", "plan", "description", "trace", "scenario", "topic"}
-	kinds = kinds[:testmode.BySize(1, 1, len(kinds))]
+	if !testmode.Nightly() {
+		commands, kinds = commands[:3], kinds[:1]
+	}
 	var needed sync.Map // the patterns of cannotMatter that have applied
 	t.Run("flags", func(t *testing.T) {
 		for _, command := range commands {

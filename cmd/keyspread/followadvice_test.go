@@ -36,9 +36,9 @@ var valuesForAdvice = map[string]string{
 }
 
 // followAdvice runs the commands that the last command has printed, and each entry under "To change it". It takes each advice once
-// for each kind of source in a script. The long scripts are slow already, so they do this only nightly.
+// for each kind of source in a script. That takes several plans for each command, so only a nightly run does it.
 func (s *session) followAdvice(ts *testscript.TestScript) {
-	if testmode.Quick() || !s.quick && !testmode.Nightly() {
+	if !testmode.Nightly() {
 		return
 	}
 	if len(s.command) < 3 || s.command[0] != "keyspread" || slices.Contains(s.command, "-") || slices.ContainsFunc(s.command, isHelp) ||

@@ -130,7 +130,7 @@ func TestPlotsAreLegible(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if !c.quick {
-				testmode.SkipUnlessLong(t)
+				testmode.SkipUnlessNightly(t)
 			}
 			t.Parallel()
 			g := galleryOf(t, c.arguments)
@@ -379,7 +379,7 @@ func TestPlotSaysIfNoCountHandlesTheGrowth(t *testing.T) {
 
 // TestGallery runs the commands of reports/README.md, and compares its pictures with what they draw.
 func TestGallery(t *testing.T) {
-	testmode.SkipUnlessLong(t)
+	skipUnlessNightlyOrUpdating(t)
 	t.Parallel()
 	page, dir := readText(t, "../../reports/README.md"), t.TempDir()
 	shown := regexp.MustCompile("(?m)^## (.*)\n\n.*\\(gallery/(\\w+)\\.svg\\)\n\n```sh\n(.*)\n").FindAllStringSubmatch(page, -1)

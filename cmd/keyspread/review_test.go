@@ -108,6 +108,7 @@ func assertClose(t *testing.T, name string, got, want float64) {
 }
 
 func TestReviewEqualsSingleCommands(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	testmode.Sequential(t)
 	for name, c := range map[string]struct{ setup, input, rates, by string }{
 		"key counts":   {input: "example:airports", rates: "--rate 2000/s --consumer-rate 250/s"},
@@ -120,9 +121,6 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if name != "key counts" {
-				testmode.SkipUnlessLong(t)
-			}
 			t.Parallel()
 			dir := t.TempDir()
 			shell(t, dir, c.setup)
@@ -697,6 +695,7 @@ func TestReviewOfManyPartitionsIsSmall(t *testing.T) {
 }
 
 func TestARealTraceGetsTheUsualStrategies(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	t.Parallel()
 	screen := quickShell(t, t.TempDir(), "keyspread simulate "+demo)
 	assert.Check(t, is.Regexp(`(?s)\nKey hashing.*\nSalt .* 8 salts.*\nSalt .* quiet partitions.*\nOverflow.*\nIsolate .* own partitions.*\nIsolate .* new topic`, screen))

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"flag"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -132,16 +133,12 @@ func TestLongScripts(t *testing.T) {
 	runScripts(t, findScripts(t, "script/long"), false)
 }
 
-// These scripts make many whole plans, each of which takes about a second.
-func TestNightlyScripts(t *testing.T) {
-	skipUnlessNightlyOrUpdating(t)
-	runScripts(t, findScripts(t, "script/nightly"), false)
-}
+// nightlyOrUpdating decides whether a nightly test runs if it has golden files, which make golden must still write.
+func nightlyOrUpdating() bool { return testmode.Nightly() || golden.FlagUpdate() }
 
-// skipUnlessNightlyOrUpdating is for a nightly test that has golden files, which make golden must still write.
 func skipUnlessNightlyOrUpdating(t *testing.T) {
 	t.Helper()
-	if !golden.FlagUpdate() {
+	if !nightlyOrUpdating() {
 		testmode.SkipUnlessNightly(t)
 	}
 }
@@ -195,6 +192,12 @@ func runScripts(t *testing.T, scripts []script, quick bool) {
 		Files:           paths,
 		ContinueOnError: true,
 		Cmds:            sessionCommands,
+		Condition: func(name string) (bool, error) { // A slow script starts with "[!nightly] skip".
+			if name != "nightly" {
+				return false, fmt.Errorf("unknown condition %q; the only one is nightly", name)
+			}
+			return nightlyOrUpdating(), nil
+		},
 		Setup: func(env *testscript.Env) error {
 			// The paths are relative, so that the lines of the output break at the same words in every checkout.
 			for name, path := range fixtures {
@@ -232,7 +235,7 @@ func TestScriptsDoNotDependOnWording(t *testing.T) {
 				t.Errorf("%s:%d: asserts a phrase; use json or finding, and golden for the wording", path, i+1)
 			}
 			if vague.MatchString(line) {
-				t.Errorf("%s:%d: use exits CODE for a failure, and a script in long/ or nightly/ for a slow command", path, i+1)
+				t.Errorf("%s:%d: use exits CODE for a failure, and a script in long/ for a slow command", path, i+1)
 			}
 		}
 	}

@@ -13,6 +13,7 @@ import (
 
 // Every kind of plan goes through its file and a scenario, and must come back with its own figures.
 func TestSimulateGivesThePlansFigures(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	type figures struct {
 		Choice                                                     string
 		Utilisation, LatencyP99Seconds, ReorderedShare, SplitShare float64
@@ -36,9 +37,6 @@ func TestSimulateGivesThePlansFigures(t *testing.T) {
 		"scaled trace": "trace.csv -p 6 --rate 5000/s --consumer-rate 1500/s --choice pinned",
 	} {
 		t.Run(name, func(t *testing.T) {
-			if name != "isolated" {
-				testmode.SkipUnlessLong(t)
-			}
 			t.Parallel()
 			dir := t.TempDir()
 			writeFile(t, filepath.Join(dir, "trace.csv"), burstTrace(burst{"bot", 60, 120, 40}))

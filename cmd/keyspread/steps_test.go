@@ -20,6 +20,7 @@ func procedureOf(t *testing.T, text string) (p document.Procedure) {
 }
 
 func TestStepsForAddingPartitionsAgree(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	t.Parallel()
 	const change = " example:flights -p 12 --to 24 --format json"
 	const rates = " --rate 1000/s --consumer-rate 1000/s"

@@ -14,6 +14,7 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 	"gotest.tools/v3/golden"
 
+	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports/document"
 )
@@ -114,6 +115,7 @@ func TestSizes(t *testing.T) {
 }
 
 func TestLargeDataGivesASmallFile(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	for name, c := range samples() {
 		assert.Check(t, inline(t, c, slideWidth).size < 200<<10, name)
 	}

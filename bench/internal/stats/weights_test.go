@@ -145,7 +145,7 @@ func simulate(keys, load int, pick func(rng *rand.Rand, key int) int) int {
 // probability, plus sampling error. A plain normal approximation must fail the same check.
 func TestPlacementWithTail(t *testing.T) {
 	testmode.RaceNightly(t)
-	for _, size := range [][2]int{{5000, 12}, {20_000, 500}} {
+	for _, size := range testmode.FirstIfQuick([][2]int{{5000, 12}, {20_000, 500}}) {
 		keys, n := size[0], size[1]
 		o := stats.NewOccupancy(keys, n)
 		w := equal(keys, 3)

@@ -52,7 +52,7 @@ strategies: [{salted: {keys: [%s], chosen: true}}]
 // uses d of N partitions, the lower bound is max(1, N·p/d). Two-choices follows the bound, key
 // hashing exceeds it, and d-choices and w-choices stay near 1.
 func TestSkewCurves(t *testing.T) {
-	testmode.SkipUnlessLong(t)
+	testmode.SkipUnlessNightly(t)
 	const n, keys = 20, 10_000
 	const text = `
 name: skew

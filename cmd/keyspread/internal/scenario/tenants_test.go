@@ -33,7 +33,7 @@ func TestInvalidNoisyTenants(t *testing.T) {
 
 // These embedded scenarios state their conclusions as assertions, which must hold.
 func TestConclusionsOfScenarios(t *testing.T) {
-	testmode.SkipUnlessLong(t)
+	testmode.SkipUnlessNightly(t)
 	for _, name := range []string{
 		"noisy-neighbour", "huge-tenant", "many-tenants", "shifting-tenants", "hot-user", "trending-keys",
 	} {
