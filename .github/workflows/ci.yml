@@ -25,8 +25,6 @@ jobs:
           - test-browser
     steps:
       - uses: actions/checkout@v7
-        with:
-          fetch-depth: 0 # The test of an upgrade builds an old revision.
       - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod
