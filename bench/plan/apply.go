@@ -177,8 +177,8 @@ func (s *situation) load(best *Proposal, m model) *Load {
 	result := &Load{
 		Utilisation: m.utilisation(alloc), Limit: d.consumerLimit() / d.ConsumerRate,
 		HottestRate: written, PartitionLimit: m.partitionLimit(alloc),
-		Rate: d.designRate(), TodayRate: whole.demand.PeakRate, Scaled: !m.Measured,
-		KnownRate: whole.Known.Rate, LowerBound: whole.Known.LowerBound,
+		Rate: d.designRate(), TodayRate: whole.demand.PeakRate, Scaled: !m.traffic.Measured,
+		KnownRate: whole.traffic.Known.Rate, LowerBound: whole.traffic.Known.LowerBound,
 		Partitions: alloc.partitions, Consumers: s.consumers, Threads: alloc.threadsEach(),
 	}
 	result.OneKey = alloc.hasThreads() && alloc.overflow == nil &&
@@ -243,7 +243,7 @@ func (s *situation) findLargerGroups(load *Load, best *Proposal, m model) {
 // judgeTimes adds the busiest window to a load, and withdraws an all-clear that the times of the traffic cannot support.
 func (a *Advice) judgeTimes(c Conditions, s *situation, m model, load *Load) error {
 	needsPeak := c.PeakRate == 0 && a.measured() && load.Fits
-	if f, hidden := m.HiddenPeak(); hidden && !m.Measured {
+	if f, hidden := m.traffic.HiddenPeak(); hidden && !m.traffic.Measured {
 		if needsPeak { // The planner would not take a rate from these times either.
 			f.Severity = finding.Blocker
 			load.Fits = false
@@ -253,18 +253,18 @@ func (a *Advice) judgeTimes(c Conditions, s *situation, m model, load *Load) err
 	} else if needsPeak && a.Demand.PeakRate == 0 && load.LowerBound {
 		return finding.Invalid("Demand.PeakRate", "give the peak rate", "the input shows only a part of the topic's rate")
 	}
-	if m.RecordedInTime() {
+	if m.traffic.RecordedInTime() {
 		alloc := s.alloc
 		if m.estimate != s.estimate {
 			alloc = m.typical(alloc)
 		}
-		load.Start = m.StartOf(m.worstWindow(alloc).Span)
-		load.Window = time.Duration(m.Width)
+		load.Start = m.traffic.StartOf(m.worstWindow(alloc).Span)
+		load.Window = time.Duration(m.traffic.Width)
 	} else if m.gaps != nil {
 		load.Findings = append(load.Findings, m.gaps...)
 		load.Fits = load.Fits && !finding.Blocked(m.gaps)
-	} else if a.Window != nil && !m.Timed() {
-		records, _ := m.Table.Total()
+	} else if a.Window != nil && !m.traffic.Timed() {
+		records, _ := m.traffic.Table.Total()
 		load.Findings = append(load.Findings, finding.Finding{Code: finding.HiddenBursts, Count: records, Total: records})
 	}
 	return nil
@@ -302,7 +302,7 @@ func (a *Advice) experiment(c Conditions, t *traffic.Traffic, topic partition.To
 	if e.PartitionsToday > s.alloc.partitions { // Kafka cannot remove partitions, so this is another topic.
 		e.PartitionsToday = 0
 	}
-	if f, found := finding.Find(s.RateDoubts(), finding.ScaledDown); found { // A run sees only the rate that it is given.
+	if f, found := finding.Find(s.traffic.RateDoubts(), finding.ScaledDown); found { // A run sees only the rate that it is given.
 		e.Traffic = new(*e.Traffic)
 		e.Traffic.Findings = finding.Merge(e.Traffic.Findings, []finding.Finding{f})
 	}

@@ -150,7 +150,7 @@ func (m model) spread(p precision, a allocation) *spread {
 	crosses := m.variesByKeySet(a)
 	if crosses {
 		a.keySet = nil
-	} else if !m.Timed() || a.overflow != nil { // There are no further windows, or the router's loads are known only for these.
+	} else if !m.traffic.Timed() || a.overflow != nil { // There are no further windows, or the router's loads are known only for these.
 		p = roughly
 	}
 	c, id := m.assignments, spreadID{m.demand.groupID(a), a.routingID(), p}
@@ -166,7 +166,7 @@ func (m model) spread(p precision, a allocation) *spread {
 		default:
 			// A plan does this for dozens of groups. A long trace gets a single pass, but also has the least noise to correct.
 			effort, routing := keyload.Effort{Rows: 150_000, Passes: 1}, m.routing(a)
-			s.rates = m.Recounted(routing, samples.Busiest(m.slotWindows(a, routing)), effort)
+			s.rates = m.traffic.Recounted(routing, samples.Busiest(m.slotWindows(a, routing)), effort)
 		}
 		s.typical = s.rates.Typical()
 		for i := range s.rates {
@@ -207,7 +207,7 @@ func (c *assignmentCache) samplesOf(id groupID) keyload.Assignments {
 // sharesWindows reports whether so many groups have the routing of an allocation that its own windows are worth their passes
 // even for a bound.
 func (m model) sharesWindows(a allocation) bool {
-	return m.Timed() && a.table == nil && a.overflow == nil && m.demand.isGiven(a.partitions)
+	return m.traffic.Timed() && a.table == nil && a.overflow == nil && m.demand.isGiven(a.partitions)
 }
 
 // slotWindows caches [keyload.Traffic.SlotWindows] for the routing of an allocation.
@@ -215,7 +215,7 @@ func (m model) slotWindows(a allocation, routing *keyload.Routing) [][]float64 {
 	id := a.routingID()
 	windows := m.assignments.windows[id]
 	if windows == nil {
-		windows = m.SlotWindows(routing)
+		windows = m.traffic.SlotWindows(routing)
 	}
 	if a.table == nil {
 		m.assignments.windows[id] = windows

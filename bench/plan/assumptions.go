@@ -80,7 +80,8 @@ func (as assumer) assumedOfGroup(given Demand, a *Advice) (list []finding.Assump
 	if given.Assignor == "" {
 		sharesPartitions := func(p *Proposal) bool { return 1 < p.Consumers && p.Consumers < p.Partitions }
 		// Generated keys are judged on many random placements, on which all assignors that guarantee their result do equally well.
-		decides := (!as.Origin.HasGeneratedKeys() || !d.rule().Guaranteed()) && (sharesPartitions(best) || sharesPartitions(a.Find(Today)))
+		decides := (!as.traffic.Origin.HasGeneratedKeys() || !d.rule().Guaranteed()) &&
+			(sharesPartitions(best) || sharesPartitions(a.Find(Today)))
 		list = append(list, finding.Assumption{Setting: finding.Assignor, Name: string(d.Assignor), Minor: !decides})
 	}
 	if given.ConsumerClient == "" && d.Consumer().Title != "" {

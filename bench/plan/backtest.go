@@ -48,25 +48,25 @@ type backtester struct {
 
 // newBacktester returns nil unless the traffic was recorded with usable times.
 func newBacktester(m model) *backtester {
-	halves := m.Split(2)
-	if halves == nil || !m.RecordedInTime() {
+	halves := m.traffic.Split(2)
+	if halves == nil || !m.traffic.RecordedInTime() {
 		return nil
 	}
 	first, second := halves[0], halves[1]
 	// The first half is scaled to the peak of the whole trace.
-	first.ScaleTo(m.RecordedRate())
+	first.ScaleTo(m.traffic.RecordedRate())
 
 	// The second half keeps its rate relative to the whole. If it was calmer, scaling it up would test the plan against
 	// traffic that never occurred.
 	later := *m.demand
-	later.PeakRate *= min(1, second.Peak()/float64(second.Width)/(m.Peak()/float64(m.Width)))
-	return &backtester{before: m.forSample(first, *m.demand), after: m.forSample(second, later), measured: m.Measured}
+	later.PeakRate *= min(1, second.Peak()/float64(second.Width)/(m.traffic.Peak()/float64(m.traffic.Width)))
+	return &backtester{before: m.forSample(first, *m.demand), after: m.forSample(second, later), measured: m.traffic.Measured}
 }
 
 // backtest returns nil without a trace, or if the remedy has no size for the first half.
 func (bt *backtester) backtest(ctx context.Context, whole *remedy) *Backtest {
 	switch {
-	case bt == nil, whole.candidate == nil, whole.flood != nil, whole.choice.treatsHotKeys() && len(bt.before.Top) == 0:
+	case bt == nil, whole.candidate == nil, whole.flood != nil, whole.choice.treatsHotKeys() && len(bt.before.traffic.Top) == 0:
 		return nil
 	case whole.choice == Quota: // A tenant that sends more later would be held back, which no utilisation shows.
 		return nil

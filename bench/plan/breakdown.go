@@ -18,14 +18,14 @@ type breakdown struct{ model }
 // simulation has on today's partitions or, for a new topic, on the count for even load.
 func (b breakdown) hotKeys() []int {
 	d := b.demand
-	return sizing.HotKeys(b.Traffic, cmp.Or(d.Partitions, b.evenCount()), metrics.UtilisationLimit*d.ConsumerRate)
+	return sizing.HotKeys(b.traffic, cmp.Or(d.Partitions, b.evenCount()), metrics.UtilisationLimit*d.ConsumerRate)
 }
 
 // usages returns the usage of each consumer, with the utilisations of consumerLoads.
 func (b breakdown) usages(a allocation, hot []int) []keyload.Usage {
 	g := b.group(a)
 	g.Rate = 1 // The division comes last, so that it rounds as in utilisationOf.
-	usages := b.Usages(keyload.Setup{Routing: b.routing(a), Group: g}, hot)
+	usages := b.traffic.Usages(keyload.Setup{Routing: b.routing(a), Group: g}, hot)
 	for i, u := range usages {
 		usages[i] = u.At(u.Utilisation / b.demand.ConsumerRate)
 	}
@@ -75,13 +75,13 @@ func (b breakdown) describeLoads(a allocation, usages []keyload.Usage) []metrics
 
 // nameOf returns the name of a top key. A generated key has its rank by the mean rate, as in a simulation.
 func (t *estimate) nameOf(key int) partition.Name {
-	name := t.Table.Name(key, t.Encoding)
+	name := t.traffic.Table.Name(key, t.traffic.Encoding)
 	if !t.isGenerated(key) {
 		return name
 	}
 	rank := 0
-	for _, k := range t.Top {
-		if cmp.Or(cmp.Compare(t.Rate(k.Key), t.Rate(key)), key-k.Key) >= 0 {
+	for _, k := range t.traffic.Top {
+		if cmp.Or(cmp.Compare(t.traffic.Rate(k.Key), t.traffic.Rate(key)), key-k.Key) >= 0 {
 			rank++
 		}
 	}

@@ -43,18 +43,18 @@ func (s simulator) replay() *traffic.Traffic {
 
 // newReplay calculates the result of replay, and reports whether that covers the whole trace.
 func (s simulator) newReplay() (records *traffic.Traffic, whole bool) {
-	needsBursts := s.demand.LatencyP99Seconds > 0 && s.RecordedInTime() && !s.tooSparse()
+	needsBursts := s.demand.LatencyP99Seconds > 0 && s.traffic.RecordedInTime() && !s.tooSparse()
 	if needsBursts {
-		if t := s.Arrivals(); t != nil {
+		if t := s.traffic.Arrivals(); t != nil {
 			return t, true
 		}
 	}
-	if s.Replayable() {
-		return s.Replay(), true
+	if s.traffic.Replayable() {
+		return s.traffic.Replay(), true
 	}
 	// The peak of a large trace can show that the target is missed, although not that it is met.
-	if needsBursts && !s.hasLongTarget() && s.Resolution() < s.Width {
-		return s.ArrivalsAround(s.worstWindow(s.baseline()).Span), false
+	if needsBursts && !s.hasLongTarget() && s.traffic.Resolution() < s.traffic.Width {
+		return s.traffic.ArrivalsAround(s.worstWindow(s.baseline()).Span), false
 	}
 	return nil, false
 }
@@ -62,9 +62,11 @@ func (s simulator) newReplay() (records *traffic.Traffic, whole bool) {
 // tooSparse reports whether chance alone would make a sample miss the latency target. In a sample of 1%, a record stands
 // for 100 that arrive together, and a few such records in a row look like a burst.
 func (s simulator) tooSparse() bool {
-	const queued = 12                                                                    // At a utilisation of 80%, the p99 latency of an M/D/1 queue is about so many processing times.
-	repeats := s.Replay().Speed > 1 && !s.Aggregated() || s.Speed() > keyload.NearFactor // A count is spread over its step.
-	return repeats && queued*s.Speed()/s.demand.serviceRate() > s.demand.LatencyP99Seconds
+	// At a utilisation of 80%, the p99 latency of an M/D/1 queue is about so many processing times.
+	const queued = 12
+	// A count is spread over its step.
+	repeats := s.traffic.Replay().Speed > 1 && !s.traffic.Aggregated() || s.traffic.Speed() > keyload.NearFactor
+	return repeats && queued*s.traffic.Speed()/s.demand.serviceRate() > s.demand.LatencyP99Seconds
 }
 
 // keepsBursts reports whether the simulations have all bursts of the input, at about their length.
@@ -75,18 +77,18 @@ func (s simulator) keepsBursts() bool {
 
 // hasLongTarget reports whether records may wait for a whole window.
 func (s simulator) hasLongTarget() bool {
-	return s.Timed() && s.demand.LatencyP99Seconds >= time.Duration(s.Width).Seconds()
+	return s.traffic.Timed() && s.demand.LatencyP99Seconds >= time.Duration(s.traffic.Width).Seconds()
 }
 
 // latencyUnconfirmed reports whether bursts that no simulation has could miss the latency target.
 func (s simulator) latencyUnconfirmed() bool {
 	switch target := s.demand.LatencyP99Seconds; {
-	case target == 0 || s.Origin != nil: // Generated traffic has only the bursts that it describes.
+	case target == 0 || s.traffic.Origin != nil: // Generated traffic has only the bursts that it describes.
 		return false
 	case s.keepsBursts():
-		return target < time.Duration(s.Resolution()).Seconds()
+		return target < time.Duration(s.traffic.Resolution()).Seconds()
 	}
-	_, hidden := s.HiddenPeak()
+	_, hidden := s.traffic.HiddenPeak()
 	return hidden || !s.hasLongTarget() // A consumer that keeps up in every window delays no record for longer than one.
 }
 
@@ -98,7 +100,7 @@ func (s simulator) plainlyTooSlow(a allocation) bool {
 	}
 	const aboveP99 = 0.01
 	setup := keyload.Setup{Routing: s.routing(a), Group: s.group(a)}
-	return s.LateShare(setup, s.replay(), s.demand.LatencyP99Seconds) > aboveP99
+	return s.traffic.LateShare(setup, s.replay(), s.demand.LatencyP99Seconds) > aboveP99
 }
 
 // waitOf returns nil unless the trace shows that the backlog of an allocation drains. Plain queues know neither routers with
@@ -107,13 +109,13 @@ func (s simulator) waitOf(a allocation) *Wait {
 	if a.overflow != nil || a.quotas != nil {
 		return nil
 	}
-	waits := s.Waits(keyload.Setup{Routing: s.routing(a), Group: s.group(a)}, s.demand.Utilisation)
+	waits := s.traffic.Waits(keyload.Setup{Routing: s.routing(a), Group: s.group(a)}, s.demand.Utilisation)
 	if waits == nil {
 		return nil
 	}
 	least := max(s.idleP99, s.demand.processingP99()) // A fluid has no latency between its bursts.
 	return &Wait{
-		MeanRate: s.PeakRate() / s.PeakFactor(), MeanUtilisation: waits.MeanUtilisation,
+		MeanRate: s.traffic.PeakRate() / s.traffic.PeakFactor(), MeanUtilisation: waits.MeanUtilisation,
 		P99Seconds: max(least, waits.P99), LongestSeconds: max(least, waits.Longest),
 	}
 }
@@ -131,7 +133,7 @@ func (s simulator) replayedWait(w *Wait, r *bench.Result) *Wait {
 
 // mayWait reports whether the trace can excuse a window above the limit. A recovery target needs spare capacity at the peak.
 func (s simulator) mayWait() bool {
-	return s.demand.LatencyP99Seconds > 0 && s.demand.OutageSeconds == 0 && s.RecordedInTime() && !s.latencyUnconfirmed()
+	return s.demand.LatencyP99Seconds > 0 && s.demand.OutageSeconds == 0 && s.traffic.RecordedInTime() && !s.latencyUnconfirmed()
 }
 
 // letBurstsWait gives a remedy its smallest size that is above the limit only in bursts, and meets the latency target. The
@@ -191,7 +193,7 @@ func (cf confirmer) acceptedWait(ctx context.Context, c *candidate) (*Wait, erro
 	// The p99 of a long trace overlooks a rare burst, however late its records are. So the backlog of the worst window may
 	// take only this many times the target. With 1, the target would be for the slowest record.
 	const slowest = 2
-	backlog := (c.utilisation - 1) * time.Duration(cf.Width).Seconds()
+	backlog := (c.utilisation - 1) * time.Duration(cf.traffic.Width).Seconds()
 	if backlog > slowest*d.LatencyP99Seconds || d.fullness(0, c.written) > 1 {
 		return nil, nil
 	}

@@ -139,8 +139,8 @@ func (s space) groups(choice Choice, partitions int) []int {
 	}
 	// Under a sticky assignor, each further consumer makes it less likely that two hot partitions meet.
 	if s.isSettled(partitions) && !d.rule().Guaranteed() && !s.evenKeys && !choice.ListsKeys() && choice != Overflow {
-		stepDivisor := 16                // Every size up to 32 is tried, and then steps of 6%. Each takes all assignments.
-		if s.Origin.HasGeneratedKeys() { // Each also takes the key sets.
+		stepDivisor := 16                        // Every size up to 32 is tried, and then steps of 6%. Each takes all assignments.
+		if s.traffic.Origin.HasGeneratedKeys() { // Each also takes the key sets.
 			stepDivisor = 5
 		}
 		list = slices.AppendSeq(list, sizes(fewest, most, stepDivisor))
@@ -164,14 +164,14 @@ func (s space) groups(choice Choice, partitions int) []int {
 // their cost only if the demand rules out pins.
 func (s space) mostBusy(choice Choice) int {
 	d := s.demand
-	canPin := d.selects(Pinned) && !d.KeysMustStay() && !s.KeysExpire()
+	canPin := d.selects(Pinned) && !d.KeysMustStay() && !s.traffic.KeysExpire()
 	if s.evenKeys || d.remedyOf(choice).Reorders() || !canPin && choice != Pinned {
 		return MaxPartitions
 	}
-	if s.Keys > min(len(s.Top), keyload.LargeKeys) { // No table can list so many keys, or records without a key.
+	if s.traffic.Keys > min(len(s.traffic.Top), keyload.LargeKeys) { // No table can list so many keys, or records without a key.
 		return MaxPartitions
 	}
-	return s.Keys
+	return s.traffic.Keys
 }
 
 // isSettled reports whether a count is selected before its group, by the user or as in count.go.
@@ -271,8 +271,8 @@ func (s space) overflows(a allocation) (list []allocation) {
 func (s space) isolate(a allocation, keys []keyload.TopKey) allocation {
 	serialised, homes := make([][]byte, len(keys)), make([]int, len(keys))
 	for i, k := range keys {
-		serialised[i] = s.Table.Key(k.Key)
-		homes[i] = a.home(s.Digests, k.Key)[0]
+		serialised[i] = s.traffic.Table.Key(k.Key)
+		homes[i] = a.home(s.traffic.Digests, k.Key)[0]
 		// A key stays where a deployed routing has put it. So a key that is isolated today keeps its partition.
 		if today := s.layoutToday; today.partitions == a.partitions && today.fixed != nil && len(today.fixed[k.Key]) == 1 {
 			homes[i] = today.fixed[k.Key][0]
@@ -282,6 +282,6 @@ func (s space) isolate(a allocation, keys []keyload.TopKey) allocation {
 	for i, k := range keys {
 		a.table = append(a.table, route{k.Key, []int{own[i]}})
 	}
-	a.reserve(s.Table, own)
+	a.reserve(s.traffic.Table, own)
 	return a
 }

@@ -95,7 +95,7 @@ func TestTablesForHotKeys(t *testing.T) {
 	assert.Equal(t, tableOf(p, Salted, keyHash(12)).splitKeys(), 2)
 	p.demand.ConsumerRate = 210
 	assert.Equal(t, tableOf(p, Salted, keyHash(12)).splitKeys(), 1)
-	isolated := p.isolate(keyHash(6), p.Top[:2])
+	isolated := p.isolate(keyHash(6), p.traffic.Top[:2])
 	assert.DeepEqual(t, isolated.table, []route{{0, []int{0}}, {1, []int{1}}}, rounding)
 	assert.DeepEqual(t, isolated.hashed, []int{2, 3, 4, 5})
 	assert.Check(t, isolated.isolates())

@@ -133,9 +133,9 @@ func (b backlogs) addKeys(partitions []backlog, a allocation, window int) {
 		waiting.largestKey = max(waiting.largestKey, largest)
 		waiting.squaredKeys += squared
 	}
-	partitionsOf, diverted := a.router(b.Digests), b.divertedShares(partitions, a, window)
+	partitionsOf, diverted := a.router(b.traffic.Digests), b.divertedShares(partitions, a, window)
 	var largestMoved, squaredMoved float64 // on each partition, because the router divides all keys among the same ones
-	for _, k := range b.Top {
+	for _, k := range b.traffic.Top {
 		own, rate := partitionsOf(k.Key), k.Rates[window]
 		moved := diverted(own[0], rate) * rate
 		part := (rate - moved) / float64(len(own))
@@ -158,7 +158,7 @@ func (b backlogs) divertedShares(partitions []backlog, a allocation, window int)
 	if a.overflow == nil {
 		return func(int, float64) float64 { return 0 }
 	}
-	hashed := b.splitLoads(b.SlotRates(b.routing(a))[window], a, window)
+	hashed := b.splitLoads(b.traffic.SlotRates(b.routing(a))[window], a, window)
 	movableRate := a.overflow.MovableRate(floats.Sum(hashed.rates), a.partitions)
 	return func(own int, rate float64) float64 {
 		if rate <= movableRate {
@@ -271,7 +271,7 @@ func (b backlogs) promisedCatchUp(c *candidate) float64 {
 	// notably more than its share. In t seconds, the unluckiest of n consumers gets about √(2 ln n) standard deviations too
 	// much, or luck × √t seconds of work. It has caught up when (1 − u) × t = outage + luck × √t, a quadratic equation in √t.
 	d := b.demand
-	batch := float64(routers.DefaultUnkeyed(b.Digests.Client()).BatchBytes) / d.meanRecord().Bytes
+	batch := float64(routers.DefaultUnkeyed(b.traffic.Digests.Client()).BatchBytes) / d.meanRecord().Bytes
 	variance := batch * u / (d.serviceRate() * float64(c.threads))
 	luck := math.Sqrt(2 * math.Log(float64(c.consumers)) * variance)
 	root := (luck + math.Sqrt(luck*luck+4*(1-u)*outage)) / (2 * (1 - u))

@@ -20,7 +20,7 @@ func (ch chooser) choices() []Choice {
 	// and not about capacity, so it competes only if the user asks for it.
 	d := ch.demand
 	return slices.DeleteFunc(Choices(), func(c Choice) bool {
-		if !d.canFollow(c) || ch.onlyToday && c != Today || checkDurations(ch.Counted, c) != nil {
+		if !d.canFollow(c) || ch.onlyToday && c != Today || checkDurations(ch.traffic.Counted, c) != nil {
 			return true
 		}
 		switch c {
@@ -41,11 +41,11 @@ func (ch chooser) choices() []Choice {
 		case Pinned, Isolated, Salted:
 			// A list of keys that have expired balances only the past. The trials give such a list the risk of plain
 			// hashing, but the list could still win by its utilisation.
-			if c != d.Choice && ch.KeysExpire() {
+			if c != d.Choice && ch.traffic.KeysExpire() {
 				return true
 			}
 		}
-		return c.treatsHotKeys() && len(ch.Top) == 0
+		return c.treatsHotKeys() && len(ch.traffic.Top) == 0
 	})
 }
 
@@ -114,7 +114,7 @@ func (ch chooser) whyNoSize(choice Choice) Obstacle {
 	key, utilisation, _ := ch.largestKeyLoad()
 	remedy := ch.demand.remedyOf(choice)
 	// Salting and overflow never move records without a key, even if the client sends them all to one partition.
-	canSplit := remedy.IgnoresOrder() || remedy.Reorders() && key != ch.Null
+	canSplit := remedy.IgnoresOrder() || remedy.Reorders() && key != ch.traffic.Null
 	if utilisation >= weights.fullKey && !canSplit {
 		return KeyTooLarge
 	}
@@ -131,7 +131,7 @@ func (ch chooser) withoutIdleRouters(list []*remedy) []*remedy {
 		ch.demand.LatencyP99Seconds == 0
 	return slices.DeleteFunc(list, func(r *remedy) bool {
 		savesNothing := sound && r.candidate != nil && r.cost-weights.router > best.cost-1
-		return r.choice.treatsHotKeys() && r != best && (len(ch.HotKeys()) == 0 || savesNothing)
+		return r.choice.treatsHotKeys() && r != best && (len(ch.traffic.HotKeys()) == 0 || savesNothing)
 	})
 }
 

@@ -89,7 +89,7 @@ func (cf confirmer) flood() *flood {
 	for _, k := range cf.otherKeys().TooLarge {
 		tooLarge[k.Key] = true
 	}
-	keys := slices.DeleteFunc(slices.Clone(cf.Top), func(k keyload.TopKey) bool { return !tooLarge[k.Key] })
+	keys := slices.DeleteFunc(slices.Clone(cf.traffic.Top), func(k keyload.TopKey) bool { return !tooLarge[k.Key] })
 	if len(keys) == 0 || !cf.lagsToday(keys[0]) {
 		return nil
 	}
@@ -245,7 +245,7 @@ func (f *flood) isolations(n, threads int) (list []allocation) {
 		const stepDivisor = 4 // Every length up to 8 is tried. Each takes a pass over the key sets.
 		lengths = slices.Collect(sizes(lengths[0], most, stepDivisor))
 	}
-	ranked := slices.Concat(f.keys, slices.DeleteFunc(slices.Clone(f.Top), func(k keyload.TopKey) bool { return f.has(k.Key) }))
+	ranked := slices.Concat(f.keys, slices.DeleteFunc(slices.Clone(f.traffic.Top), func(k keyload.TopKey) bool { return f.has(k.Key) }))
 	for _, length := range within(lengths, 1, min(most, len(ranked))) {
 		list = append(list, f.isolate(a, ranked[:length]))
 	}
@@ -290,7 +290,7 @@ func (de describer) describeFlood(out *Proposal, f *flood, others *remedy) {
 	c := &Containment{OtherRate: f.others.demand.designRate(), OtherP99Seconds: p99(others.simulated)}
 	a := others.allocation
 	a.keySet = nil
-	partitionsOf := a.router(f.Digests)
+	partitionsOf := a.router(f.traffic.Digests)
 	for _, k := range f.keys {
 		c.Keys = append(c.Keys, f.hotKey(k.Key, k.Peak, partitionsOf(k.Key)))
 		if f.lagsToday(k) {

@@ -51,7 +51,7 @@ func TestMovedTrafficIsAnEffort(t *testing.T) {
 	effort := func(choice Choice, a allocation) float64 { return p.judge(choice, a).terms.Effort }
 	assert.DeepEqual(t, effort(Pinned, setup(2, 2, 1, route{0, []int{0}})), 10.0, rounding)
 	assert.DeepEqual(t, effort(Pinned, setup(2, 2, 1, route{0, []int{1}}, route{1, []int{0}})), 10+3*0.8, rounding)
-	assert.DeepEqual(t, effort(Isolated, p.isolate(keyHash(2), p.Top[:1])), 10+3*0.2, rounding)
+	assert.DeepEqual(t, effort(Isolated, p.isolate(keyHash(2), p.traffic.Top[:1])), 10+3*0.2, rounding)
 	assert.DeepEqual(t, effort(Pinned, setup(4, 2, 1, route{0, []int{1}})), 10+10.0, rounding)
 }
 

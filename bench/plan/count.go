@@ -93,7 +93,7 @@ func (s space) countsFrom(first int) []int {
 // partitions, for example, 30 divide evenly, but no listed count does. Real keys can also collide on every listed count.
 func (s space) unlistedCounts(choice Choice, first int) (larger, smaller []int) {
 	d := s.demand
-	if d.To > 0 || d.MaxConsumers == 0 && choice != ShareGroup && s.Origin.HasGeneratedKeys() {
+	if d.To > 0 || d.MaxConsumers == 0 && choice != ShareGroup && s.traffic.Origin.HasGeneratedKeys() {
 		return nil, nil
 	}
 	larger = within(s.counts(choice), first+1, 2*first) // Beyond that, the listed counts divide about as evenly.

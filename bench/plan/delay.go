@@ -13,7 +13,7 @@ import (
 // otherKeys returns the keys that are not too large, without their tenants.
 func (m model) otherKeys() keyload.Others {
 	if limit := m.demand.consumerLimit(); m.otherLimit != limit {
-		m.other, m.otherLimit = m.Others(limit), limit
+		m.other, m.otherLimit = m.traffic.Others(limit), limit
 	}
 	return m.other
 }
@@ -26,7 +26,7 @@ func (b breakdown) delay(c *candidate) metrics.Delay {
 	if a.keySet != nil && a.overflow == nil && (overloaded || others.TooLarge != nil) {
 		d = b.study(a, keysets.Most).Delay(others, b.group(a))
 	}
-	if b.Table.HasTenants() {
+	if b.traffic.Table.HasTenants() {
 		d.DelayedTenants = new(0)
 		if overloaded {
 			d.DelayedTenants = b.delayedTenants(a)
@@ -38,7 +38,7 @@ func (b breakdown) delay(c *candidate) metrics.Delay {
 // delayedTenants counts the tenants under the key set with which an allocation is simulated.
 func (b breakdown) delayedTenants(a allocation) *int {
 	others, hashed := b.otherKeys(), b.typical(b.unchanged(cmp.Or(b.demand.Partitions, a.partitions)))
-	others.Tenants = b.Tenants()
+	others.Tenants = b.traffic.Tenants()
 	others.Noisy = []int{others.Tenants.Noisy(b.simulatedSetup(hashed), b.demand.Utilisation)}
 	return b.delayOf(others, a, b.simulatedSetup(a).Routing).DelayedTenants
 }
@@ -54,5 +54,5 @@ func (b breakdown) delayOf(others keyload.Others, a allocation, routing *keyload
 		overloaded = append(overloaded, utilisation > 1+roundingSlack)
 	}
 	overload.Add(overloaded)
-	return others.DelayBy(overload, a.router(b.Digests))
+	return others.DelayBy(overload, a.router(b.traffic.Digests))
 }

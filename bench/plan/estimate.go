@@ -16,7 +16,10 @@ import (
 
 // An estimate is the model of the traffic, with what the search would otherwise calculate again for each candidate.
 type estimate struct {
-	*keyload.Traffic
+	// The field has a name, because each type that embeds an estimate would get a wrapper for each of its methods.
+	// Those wrappers double the time to compile this package.
+	traffic *keyload.Traffic
+
 	largest    *traffic.Peaks // the top keys, in the form by which strategies are sized
 	maxKeySets int            // see Demand.MaxKeySets
 
@@ -46,19 +49,19 @@ type hashing struct {
 
 // newEstimate has the arguments of [keyload.New].
 func newEstimate(s keyload.Sample, scale, limit float64, maxKeySets int) *estimate {
-	t := &estimate{Traffic: keyload.New(s, scale, limit), maxKeySets: max(0, maxKeySets), hashings: map[hashing]*keyload.Routing{}}
+	t := &estimate{traffic: keyload.New(s, scale, limit), maxKeySets: max(0, maxKeySets), hashings: map[hashing]*keyload.Routing{}}
 	t.trials = sync.OnceValue(t.newTrials)
 	t.keySets = sync.OnceValue(t.newKeySetCache)
 	t.excerpt = sync.OnceValue(func() *estimate { return t.newExcerpt(excerptRows, limit) })
 	t.glimpse = sync.OnceValue(func() *estimate { return t.newExcerpt(glimpseRows, limit) })
-	t.largest = t.Peaks(s.Table.Key, func(n int) *keyload.Routing { return t.routing(keyHash(n)) })
+	t.largest = t.traffic.Peaks(s.Table.Key, func(n int) *keyload.Routing { return t.routing(keyHash(n)) })
 	return t
 }
 
 // routing returns where an allocation sends the keys, before any overflow.
 func (t *estimate) routing(a allocation) *keyload.Routing {
 	listsSmallKey := slices.ContainsFunc(a.table, func(r route) bool { // The table can be that of another estimate.
-		_, large := slices.BinarySearch(t.Large, r.key)
+		_, large := slices.BinarySearch(t.traffic.Large, r.key)
 		return !large
 	})
 	switch {
@@ -67,23 +70,23 @@ func (t *estimate) routing(a allocation) *keyload.Routing {
 	case a.keySet != nil:
 		return t.keySetRouting(a)
 	case a.tenants != nil || a.fixed != nil || listsSmallKey:
-		return t.Route(a.router(t.Digests), t.unkeyed(a))
+		return t.traffic.Route(a.router(t.traffic.Digests), t.unkeyed(a))
 	}
 	// All tables for one count share one pass over the small keys, which dominates the time of a search.
 	id := hashing{a.partitions, cmp.Or(a.isolation, new(isolation)).id}
 	if t.hashings[id] == nil {
 		placements := t.place(a.partitions)
 		home := func(key int) []int { return partitionNumbers[a.isolation.avoid(key, int(placements[key])):][:1] }
-		t.hashings[id] = t.Route(home, t.unkeyed(a))
+		t.hashings[id] = t.traffic.Route(home, t.unkeyed(a))
 	}
-	return t.Reroute(*t.hashings[id], a.router(t.Digests))
+	return t.traffic.Reroute(*t.hashings[id], a.router(t.traffic.Digests))
 }
 
 // partitionRates returns the rate of each partition in each window. The caller must not change the result.
 func (t *estimate) partitionRates(a allocation) [][]float64 {
 	switch {
 	case a.overflow == nil:
-		return t.SlotRates(t.routing(a))
+		return t.traffic.SlotRates(t.routing(a))
 	case a.onlyHashes():
 		return t.hashedFluid(a).rates
 	}
@@ -94,34 +97,34 @@ func (t *estimate) partitionRates(a allocation) [][]float64 {
 func (t *estimate) hasExactRates(a allocation) bool {
 	// Without keys, the records do not determine their partitions. And the overflow router decides for each record, so it
 	// cannot be given a row that stands for many.
-	return t.Whole && !a.keyless && (a.overflow == nil || !t.Aggregated())
+	return t.traffic.Whole && !a.keyless && (a.overflow == nil || !t.traffic.Aggregated())
 }
 
 // highestRates returns the highest rate of each owner in any window.
 func (t *estimate) highestRates(a allocation, o owners) []float64 {
 	switch {
 	case a.overflow == nil:
-		return t.HighestRates(t.routing(a), o)
+		return t.traffic.HighestRates(t.routing(a), o)
 	case !t.hasExactRates(a):
 		return keyload.HighestOf(t.partitionRates(a), o)
 	}
 	highest := t.diverted(a).GroupPeaks(slices.Max(o)+1, func(p int) int { return o[p] })
-	floats.Scale(t.Scale, highest)
+	floats.Scale(t.traffic.Scale, highest)
 	return highest
 }
 
 // isGenerated reports whether a key is generated, so that its partition follows from a name that no real producer sends.
 func (t *estimate) isGenerated(key int) bool {
-	return t.Origin.IsGenerated(key) && t.Routable(key)
+	return t.traffic.Origin.IsGenerated(key) && t.traffic.Routable(key)
 }
 
 // place hashes every key to one of n partitions. The next call overwrites the result. The search tries many partition
 // counts, and a new slice of a million keys for each would be mostly garbage.
 func (t *estimate) place(n int) []partition.Placement {
 	if t.placements == nil {
-		t.placements = make([]partition.Placement, t.Keys)
+		t.placements = make([]partition.Placement, t.traffic.Keys)
 	}
-	t.Digests.Place(t.placements, n)
+	t.traffic.Digests.Place(t.placements, n)
 	return t.placements
 }
 
@@ -172,7 +175,7 @@ func (t *estimate) writeRates(a allocation) []float64 {
 	// records far above the mean size, the write limit must therefore hold without the router. A lower factor would
 	// deny the router its effect for ordinary differences in size.
 	const largeRecords = 2
-	if w != t && len(w.Top) > 0 && w.Top[0].Peak > largeRecords*slices.Max(t.Rates(w.Top[0].Key)) {
+	if w != t && len(w.traffic.Top) > 0 && w.traffic.Top[0].Peak > largeRecords*slices.Max(t.traffic.Rates(w.traffic.Top[0].Key)) {
 		a.overflow = nil
 	}
 	return w.highestRates(a.forPartitions(), a.eachPartition())

@@ -15,11 +15,11 @@ import (
 
 func TestEstimateOfABurst(t *testing.T) {
 	p := plannerOf(t, Demand{ConsumerRate: 10}, withBurst(t))
-	assert.DeepEqual(t, p.Top,
+	assert.DeepEqual(t, p.traffic.Top,
 		[]keyload.TopKey{{Key: 1, Peak: 6, Rates: []float64{3, 6, 3, 3, 3, 3, 3, 3}}, {Key: 2, Peak: 5, Rates: []float64{5, 0, 0, 0, 0, 0, 0, 0}}, {Key: 0, Peak: 2, Rates: []float64{1, 2, 1, 1, 1, 1, 1, 1}}}, rounding)
-	assert.Check(t, p.IsBursty(2) && !p.IsBursty(1))
-	assert.DeepEqual(t, []int{p.KeysAbove(1), p.KeysAbove(2), p.KeysAbove(6)}, []int{3, 2, 0})
-	assert.DeepEqual(t, []int{p.Windows[0].Repeats, p.Windows[1].Repeats, p.Windows[2].Repeats}, []int{1, 2, 1})
+	assert.Check(t, p.traffic.IsBursty(2) && !p.traffic.IsBursty(1))
+	assert.DeepEqual(t, []int{p.traffic.KeysAbove(1), p.traffic.KeysAbove(2), p.traffic.KeysAbove(6)}, []int{3, 2, 0})
+	assert.DeepEqual(t, []int{p.traffic.Windows[0].Repeats, p.traffic.Windows[1].Repeats, p.traffic.Windows[2].Repeats}, []int{1, 2, 1})
 	assert.DeepEqual(t, p.largest.Hashed(2)[:2], [][]float64{{6, 3}, {2, 6}}, rounding)
 	assert.DeepEqual(t, keyload.HighestOf(p.partitionRates(keyHash(3)), owners{0, 1, 1}), []float64{2, 8}, rounding)
 	assert.DeepEqual(t, p.highestRates(keyHash(3), owners{0, 1, 1}), []float64{2, 8}, rounding)
@@ -28,31 +28,31 @@ func TestEstimateOfABurst(t *testing.T) {
 	assert.DeepEqual(t, p.rateAtLeast(keyHash(3), owners{0, 1, 1}), 8/1.1, rounding)
 
 	// The window has 300 records of the burst, and an eleventh of the 2,640 others.
-	assert.DeepEqual(t, p.Windows[0].Sum, keyload.Load{Rate: 9, Variance: (2*300 + 2640.0/121 + 240) / 3600}, rounding)
+	assert.DeepEqual(t, p.traffic.Windows[0].Sum, keyload.Load{Rate: 9, Variance: (2*300 + 2640.0/121 + 240) / 3600}, rounding)
 	scaled := plannerOf(t, Demand{PeakRate: 9}, withBurst(t))
-	assert.DeepEqual(t, scaled.Windows[0].Sum.Variance, (2*300+2*2640.0/121)/3600, rounding)
-	assert.Equal(t, scaled.Windows[1].Repeats, 1)
+	assert.DeepEqual(t, scaled.traffic.Windows[0].Sum.Variance, (2*300+2*2640.0/121)/3600, rounding)
+	assert.Equal(t, scaled.traffic.Windows[1].Repeats, 1)
 	assert.DeepEqual(t, plannerOf(t, Demand{PeakRate: 4.5}, withBurst(t)).rateAtLeast(keyHash(3), owners{0, 1, 1}), 4.0, rounding)
 }
 
 func TestWindowsThatAreAsBusy(t *testing.T) {
 	p := plannerOf(t, Demand{}, byMinute(t, []float64{9}, []float64{10}, []float64{9.2}))
-	assert.Check(t, len(p.Windows) == 1 && p.Windows[0].Repeats == 2)
+	assert.Check(t, len(p.traffic.Windows) == 1 && p.traffic.Windows[0].Repeats == 2)
 }
 
 func TestQuietBurstGetsAWindowIfItIsHot(t *testing.T) {
 	input := byMinute(t, append(slices.Repeat([][]float64{{10}}, 10), []float64{1, 3})...)
 	p := plannerOf(t, Demand{ConsumerRate: 37}, input)
-	assert.Check(t, len(p.Windows) == 9 && p.Windows[8].Repeats == 1)
-	assert.Equal(t, len(plannerOf(t, Demand{ConsumerRate: 38}, input).Windows), 8) // 3/s are under a tenth of the limit.
+	assert.Check(t, len(p.traffic.Windows) == 9 && p.traffic.Windows[8].Repeats == 1)
+	assert.Equal(t, len(plannerOf(t, Demand{ConsumerRate: 38}, input).traffic.Windows), 8) // 3/s are under a tenth of the limit.
 }
 
 func TestRareKeysAreNotListed(t *testing.T) {
 	input := listOf(t, entry{key: keyAt(0), records: 5}, entry{key: keyAt(1), records: 95})
-	assert.Equal(t, len(plannerOf(t, Demand{PeakRate: 1190}, input).Top), 1)
-	assert.Equal(t, len(plannerOf(t, Demand{PeakRate: 1210}, input).Top), 2) // The rare key has three quarters of the limit.
-	assert.Equal(t, len(withRates(t, Demand{}, 0.5, 0.25).Top), 2)
-	assert.Equal(t, len(generatedKeys(t, Demand{PeakRate: 100}, 1001).Top), 1000)
+	assert.Equal(t, len(plannerOf(t, Demand{PeakRate: 1190}, input).traffic.Top), 1)
+	assert.Equal(t, len(plannerOf(t, Demand{PeakRate: 1210}, input).traffic.Top), 2) // The rare key has three quarters of the limit.
+	assert.Equal(t, len(withRates(t, Demand{}, 0.5, 0.25).traffic.Top), 2)
+	assert.Equal(t, len(generatedKeys(t, Demand{PeakRate: 100}, 1001).traffic.Top), 1000)
 }
 
 func TestRatesOfPartitions(t *testing.T) {
@@ -60,12 +60,12 @@ func TestRatesOfPartitions(t *testing.T) {
 	rates := func(a allocation) []float64 { return p.partitionRates(a)[0] }
 	assert.DeepEqual(t, rates(keyHash(4)), []float64{65, 30, 20, 10}, rounding)
 	assert.DeepEqual(t, rates(setup(4, 4, 1, route{0, []int{2, 3}})), []float64{5, 30, 50, 40}, rounding)
-	assert.DeepEqual(t, rates(p.isolate(keyHash(2), p.Top[:1])), []float64{60, 65}, rounding)
+	assert.DeepEqual(t, rates(p.isolate(keyHash(2), p.traffic.Top[:1])), []float64{60, 65}, rounding)
 	assert.DeepEqual(t, rates(keyHash(2)), []float64{85, 40}, rounding)
 
 	p = oneKey(t, Demand{PeakRate: 110}, 50)
 	assert.DeepEqual(t, rates(keyHash(3)), []float64{70, 20, 20}, rounding)
-	assert.DeepEqual(t, rates(p.isolate(keyHash(3), p.Top[:1])), []float64{50, 30, 30}, rounding)
+	assert.DeepEqual(t, rates(p.isolate(keyHash(3), p.traffic.Top[:1])), []float64{50, 30, 30}, rounding)
 }
 
 // withLargeRecords has three keys with 10%, 60% and 30% of the records, and 70%, 20% and 10% of the bytes. The mean size
@@ -96,14 +96,14 @@ func TestNumberOfWindowsIsLimited(t *testing.T) {
 		input.Trace = append(input.Trace, traffic.Row{Time: int64(key) * 60e9, Key: key, Records: 1e9})
 	}
 	p := plannerOf(t, Demand{PeakRate: 50}, input)
-	assert.DeepEqual(t, []int{len(p.Windows), len(p.trials().windows)}, []int{256, 16})
+	assert.DeepEqual(t, []int{len(p.traffic.Windows), len(p.trials().windows)}, []int{256, 16})
 	assert.DeepEqual(t, p.trials().windows[0].squares, 0.0, rounding)
 }
 
 func TestWindowWithNearlyAllOfABurstIsEnough(t *testing.T) {
 	for rate, windows := range map[float64]int{19.9: 8, 19.7: 9} {
 		input := byMinute(t, append(slices.Repeat([][]float64{{30}}, 40), []float64{30, rate}, []float64{1, 20})...)
-		assert.Equal(t, len(plannerOf(t, Demand{}, input).Windows), windows)
+		assert.Equal(t, len(plannerOf(t, Demand{}, input).traffic.Windows), windows)
 	}
 }
 
@@ -151,12 +151,12 @@ func TestSmallKeysMeetOutsideTheEstimate(t *testing.T) {
 
 func TestWindowWidensOnlyForASample(t *testing.T) {
 	// The peak is 9/s. Two minutes have 1,020 records.
-	assert.Equal(t, plannerOf(t, Demand{PeakRate: 17}, withBurst(t)).Width, int64(60e9))
-	assert.Equal(t, plannerOf(t, Demand{PeakRate: 19}, withBurst(t)).Width, int64(120e9))
-	assert.Equal(t, plannerOf(t, Demand{By: placement.Bytes, PeakRate: 17e3, ConsumerRate: 1e4}, withBurst(t)).Width,
+	assert.Equal(t, plannerOf(t, Demand{PeakRate: 17}, withBurst(t)).traffic.Width, int64(60e9))
+	assert.Equal(t, plannerOf(t, Demand{PeakRate: 19}, withBurst(t)).traffic.Width, int64(120e9))
+	assert.Equal(t, plannerOf(t, Demand{By: placement.Bytes, PeakRate: 17e3, ConsumerRate: 1e4}, withBurst(t)).traffic.Width,
 		int64(60e9))
-	assert.Equal(t, plannerOf(t, Demand{WindowSeconds: 130}, withBurst(t)).Width, int64(180e9))
-	assert.Equal(t, plannerOf(t, Demand{WindowSeconds: 1000}, withBurst(t)).Width, int64(600e9))
+	assert.Equal(t, plannerOf(t, Demand{WindowSeconds: 130}, withBurst(t)).traffic.Width, int64(180e9))
+	assert.Equal(t, plannerOf(t, Demand{WindowSeconds: 1000}, withBurst(t)).traffic.Width, int64(600e9))
 }
 
 // bucketed has ten buckets, in which 100 keys send 6 records of 10 bytes. Key 0 adds 1,200 records to the fourth.
@@ -177,10 +177,11 @@ func bucketed(t *testing.T, seconds int64) *traffic.Traffic {
 func TestTimelineKeepsItsTotals(t *testing.T) {
 	for by, size := range map[placement.Weight]float64{placement.Records: 1, placement.Bytes: 10} {
 		p := plannerOf(t, Demand{By: by, ConsumerRate: 1000}, bucketed(t, 60))
-		byKey, sum := p.Totals()
-		assert.DeepEqual(t, []float64{byKey[0].Rate, byKey[1].Rate, sum.Rate, p.PeakRate()},
+		byKey, sum := p.traffic.Totals()
+		assert.DeepEqual(t, []float64{byKey[0].Rate, byKey[1].Rate, sum.Rate, p.traffic.PeakRate()},
 			[]float64{1260 * size, 60 * size, 7200 * size, 30 * size}, rounding)
-		assert.Check(t, scalar.EqualWithinRel(p.Top[0].Peak, 20.1*size, 0.01), p.Top[0].Peak) // The timeline may miss the first few records of a hot key.
-		assert.Check(t, p.Aggregated() && !p.hasExactRates(keyHash(2)))
+		// The timeline may miss the first few records of a hot key.
+		assert.Check(t, scalar.EqualWithinRel(p.traffic.Top[0].Peak, 20.1*size, 0.01), p.traffic.Top[0].Peak)
+		assert.Check(t, p.traffic.Aggregated() && !p.hasExactRates(keyHash(2)))
 	}
 }

@@ -258,20 +258,21 @@ func (rv reviewer) formula(a allocation) *remedy {
 
 // skew describes the keys of the planner's traffic.
 func (rv reviewer) skew() Skew {
-	s := Skew{Distinct: rv.Table.Distinct(), Hot: len(breakdown{rv.model}.hotKeys()), Generated: rv.Origin.HasGeneratedKeys()}
-	for _, k := range rv.LargestKeys(shownKeys) {
+	s := Skew{Distinct: rv.traffic.Table.Distinct(), Hot: len(breakdown{rv.model}.hotKeys()),
+		Generated: rv.traffic.Origin.HasGeneratedKeys()}
+	for _, k := range rv.traffic.LargestKeys(shownKeys) {
 		key := rv.hotKey(k.Key, k.Peak, nil)
 		key.Key = rv.nameOf(k.Key)
 		s.Largest = append(s.Largest, key)
 	}
-	tenants := rv.Tenants()
+	tenants := rv.traffic.Tenants()
 	if tenants == nil || len(tenants.Names) < 2 {
 		return s
 	}
 	peaks := tenants.Peaks()
 	for rank, i := range traffic.Largest(shownKeys, len(peaks), func(i int) float64 { return peaks[i] }) {
-		tenant := HotKey{Key: partition.TenantName(tenants.Names[i]), Rate: peaks[i], Share: peaks[i] / rv.PeakRate()}
-		if tenant.Invented = rv.Origin != nil && rv.Origin.Traffic.Tenants.Count > 0; tenant.Invented {
+		tenant := HotKey{Key: partition.TenantName(tenants.Names[i]), Rate: peaks[i], Share: peaks[i] / rv.traffic.PeakRate()}
+		if tenant.Invented = rv.traffic.Origin != nil && rv.traffic.Origin.Traffic.Tenants.Count > 0; tenant.Invented {
 			tenant.Key = tenant.Key.Generated(rank + 1)
 		}
 		s.Tenants = append(s.Tenants, tenant)
@@ -283,7 +284,7 @@ func (rv reviewer) skew() Skew {
 func (rv reviewer) todayBeforeGrowth(grown *Proposal) *Proposal {
 	d := *rv.demand
 	d.GrowthPerYear = 0
-	now, a := newRanker(rv.forSample(rv.Sample, d)), rv.today()
+	now, a := newRanker(rv.forSample(rv.traffic.Sample, d)), rv.today()
 	usages := breakdown{rv.model}.usages(a, breakdown{rv.model}.hotKeys()) // The same keys must count as hot at both times.
 	for i, utilisation := range now.consumerLoads(a) {
 		usages[i] = usages[i].At(utilisation)
@@ -422,20 +423,20 @@ func (rv reviewer) addResizes(e *Evidence, planned int) {
 		return rv.keySets().Sets
 	}
 	g := keysets.Growth{From: e.ResizedFrom, Last: max(keysets.Multiples*e.ResizedFrom, planned), Planned: planned, Sets: keySets}
-	e.Resizes = keysets.Resizes(rv.Traffic, g)
+	e.Resizes = keysets.Resizes(rv.traffic, g)
 }
 
 // comparedTraffic returns the records for Evidence.Before and Evidence.After.
 func (rv reviewer) comparedTraffic(baseline allocation) (*traffic.Traffic, error) {
 	// These runs are drawn over time, and one stray timestamp would squeeze the whole replay into a corner.
-	if t := rv.simulator().replay(); t != nil && len(rv.Rows) <= keyload.MaxReplayedRecords && !rv.HasStrayTimes() {
+	if t := rv.simulator().replay(); t != nil && len(rv.traffic.Rows) <= keyload.MaxReplayedRecords && !rv.traffic.HasStrayTimes() {
 		return new(*t), nil
 	}
-	t, err := rv.During(rv.worstWindow(baseline))
+	t, err := rv.traffic.During(rv.worstWindow(baseline))
 	if err != nil {
 		return nil, err
 	}
-	t.Duration = rv.ComparedTime(baseline.partitions, rv.demand.ConsumerRate, rv.demand.MaxSimulatedRecords)
+	t.Duration = rv.traffic.ComparedTime(baseline.partitions, rv.demand.ConsumerRate, rv.demand.MaxSimulatedRecords)
 	return t, nil
 }
 
@@ -477,12 +478,12 @@ func (rv reviewer) runOn(ctx context.Context, a allocation, t *traffic.Traffic) 
 
 // loadsOverTime returns [Evidence.Loads] for an allocation.
 func (rv reviewer) loadsOverTime(a allocation) *metrics.Timeline {
-	if !rv.Timed() || a.keyless || a.overflow != nil || a.quotas != nil {
+	if !rv.traffic.Timed() || a.keyless || a.overflow != nil || a.quotas != nil {
 		return nil
 	}
 	now, hot := breakdown{rv.rollout.beforeGrowth()}, breakdown{rv.model}.hotKeys()
 	a = now.typical(a)
-	timeline, err := now.Timeline(keyload.Setup{Routing: now.routing(a), Group: now.group(a)}, hot)
+	timeline, err := now.traffic.Timeline(keyload.Setup{Routing: now.routing(a), Group: now.group(a)}, hot)
 	if err != nil { // The traffic is too short.
 		return nil
 	}

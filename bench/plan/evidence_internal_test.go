@@ -50,7 +50,7 @@ func TestRunsBeforeAndAfter(t *testing.T) {
 	input.Trace[0].Time = -1e14
 	p, e := plannerOf(t, Demand{Partitions: 2}, input), new(Evidence)
 	assert.NilError(t, reviewer{p}.addRuns(t.Context(), e, keyHash(2), new(keyHash(4))))
-	assert.Check(t, p.Replayable() && !e.Replayed, "a stray time would squeeze the chart")
+	assert.Check(t, p.traffic.Replayable() && !e.Replayed, "a stray time would squeeze the chart")
 	assert.Check(t, e.Before.Records == e.After.Records && e.Before.Partitions == 2 && e.After.Partitions == 4)
 
 	// Today's consumers have the default poll, which takes them 1,000 s. Those of the plan have a smaller one.

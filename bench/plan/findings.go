@@ -52,16 +52,17 @@ func (w warner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 	// The plan is for the mean of a window, but a replay also shows shorter overloads. They are real only if the times
 	// are precise to a second: coarser times pile records up by themselves.
 	burst, bursts := finding.Find(cmp.Or(r.others, r).simulated.Findings, finding.TemporaryOverload)
-	if w.Replayable() && bursts && burst.Variant != finding.RouterStart && r.wait == nil &&
-		w.Resolution() <= int64(time.Second) && w.Width > int64(time.Second) {
-		burst.Duration = time.Duration(w.Width)
+	if w.traffic.Replayable() && bursts && burst.Variant != finding.RouterStart && r.wait == nil &&
+		w.traffic.Resolution() <= int64(time.Second) && w.traffic.Width > int64(time.Second) {
+		burst.Duration = time.Duration(w.traffic.Width)
 		add(burst)
 	}
 	// Records with the same rounded time arrive at once in a replay, and queue behind each other. That takes more than
 	// one row for each step. A smaller step would warn of waits that few users notice.
 	const noticeableStep = time.Second / 2
-	step := w.Resolution()
-	if w.Replayable() && float64(step)/w.Speed() >= float64(noticeableStep) && len(w.Rows) > int(w.Length()/step) {
+	step := w.traffic.Resolution()
+	if w.traffic.Replayable() && float64(step)/w.traffic.Speed() >= float64(noticeableStep) &&
+		len(w.traffic.Rows) > int(w.traffic.Length()/step) {
 		add(finding.Finding{Code: finding.HiddenBursts, Duration: time.Duration(step)})
 	}
 	if d.Partitions > 0 {
@@ -90,7 +91,7 @@ func (w warner) keyRisks(r *remedy) (list []finding.Finding) {
 	if r.overflow != nil || r.keyless {
 		return list
 	}
-	return append(list, w.withWayOut(Overflow, w.HotKeysChange(d.ConsumerRate))...)
+	return append(list, w.withWayOut(Overflow, w.traffic.HotKeysChange(d.ConsumerRate))...)
 }
 
 // keyMistakes returns the finding about a suspect key, unless producers send none.
@@ -98,12 +99,12 @@ func (w warner) keyMistakes() []finding.Finding {
 	if w.layoutToday.keyless {
 		return nil
 	}
-	return w.withWayOut(NoKey, w.SuspectKey())
+	return w.withWayOut(NoKey, w.traffic.SuspectKey())
 }
 
 // withWayOut names a remedy in a list of at most one finding, unless more than a permission is missing for that remedy.
 func (w warner) withWayOut(c Choice, list []finding.Finding) []finding.Finding {
-	if obstacle := w.forbids(c); list != nil && checkDurations(w.Counted, c) == nil && (obstacle == "" || obstacle == BreaksOrder) {
+	if obstacle := w.forbids(c); list != nil && checkDurations(w.traffic.Counted, c) == nil && (obstacle == "" || obstacle == BreaksOrder) {
 		list[0].Subject = string(c)
 	}
 	return list
@@ -129,17 +130,17 @@ func contradiction(simulated *bench.Result, calculated float64) finding.Finding 
 
 // doubts lists the reasons to doubt the estimated rates, given the option that the user has selected.
 func (q doubter) doubts(selected Choice) []finding.Finding {
-	if q.Bucket > 0 && q.RecordedInTime() && selected.LimitsTenants() { // A timeline lists no tenants.
-		return finding.Merge(q.Doubts(), []finding.Finding{{Code: finding.HiddenBursts}})
+	if q.traffic.Bucket > 0 && q.traffic.RecordedInTime() && selected.LimitsTenants() { // A timeline lists no tenants.
+		return finding.Merge(q.traffic.Doubts(), []finding.Finding{{Code: finding.HiddenBursts}})
 	}
-	return q.Doubts()
+	return q.traffic.Doubts()
 }
 
 // inputFindings returns the findings of the traffic, and the blockers that follow from them for a plan.
 func (q doubter) inputFindings(plan *Proposal) []finding.Finding {
 	n := plan.Partitions
-	list := slices.Clone(q.Counted.Findings)
-	total, _ := q.Table.Total()
+	list := slices.Clone(q.traffic.Counted.Findings)
+	total, _ := q.traffic.Table.Total()
 	// Keys with several tenants are harmless to other plans. Here the traffic's finding is replaced by a blocker.
 	if plan.Choice == PerTenant {
 		list = slices.DeleteFunc(list, func(f finding.Finding) bool { return f.Code == finding.SharedKeys })
@@ -162,7 +163,7 @@ func (q doubter) inputFindings(plan *Proposal) []finding.Finding {
 		list = append(list, small)
 	}
 	// A sample can miss a few large records that hold most of the bytes, and nothing in the sample would show that.
-	if isSample && q.InBytes {
+	if isSample && q.traffic.InBytes {
 		list = append(list, finding.Finding{Code: finding.NoisyPlan, Severity: finding.Blocker, Variant: finding.InBytes})
 	}
 	return list
@@ -170,11 +171,11 @@ func (q doubter) inputFindings(plan *Proposal) []finding.Finding {
 
 // tenantFindings returns a blocker if keys have several tenants. The pools are sized as if each key had one.
 func (t *estimate) tenantFindings() []finding.Finding {
-	keys := t.Table
+	keys := t.traffic.Table
 	total, _ := keys.Total()
 	shared, found := finding.Find(traffic.KeyFindings(keys), finding.SharedKeys)
 	// The null key is one key in the table, so its records are all counted for one tenant.
-	if !found && (t.Null < 0 || ofOtherTenants(keys, t.Null) <= total/keyload.NegligibleOneIn) {
+	if !found && (t.traffic.Null < 0 || ofOtherTenants(keys, t.traffic.Null) <= total/keyload.NegligibleOneIn) {
 		return nil
 	}
 	shared.Code = finding.SharedKeys

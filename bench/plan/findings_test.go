@@ -41,8 +41,8 @@ func TestRisksOfAPlan(t *testing.T) {
 	p.demand.Compacted = true
 	assert.Equal(t, risks(p, keyHash(3), Proposal{})[0].Subject, "")
 	// A table can list a key of 5% of a consumer, but hardly a smaller one.
-	assert.Check(t, plannerOf(t, Demand{ConsumerRate: 90}, withBurst(t)).HotKeysChange(90) != nil)
-	assert.Check(t, plannerOf(t, Demand{ConsumerRate: 110}, withBurst(t)).HotKeysChange(110) == nil)
+	assert.Check(t, plannerOf(t, Demand{ConsumerRate: 90}, withBurst(t)).traffic.HotKeysChange(90) != nil)
+	assert.Check(t, plannerOf(t, Demand{ConsumerRate: 110}, withBurst(t)).traffic.HotKeysChange(110) == nil)
 }
 
 func TestRisksOfAReplay(t *testing.T) {

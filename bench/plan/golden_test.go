@@ -138,7 +138,7 @@ func TestWholeAdvice(t *testing.T) {
 func figuresOf(t *testing.T, p *planner) (text string) {
 	for _, choice := range p.choices() {
 		if c := p.cheapest(t.Context(), choice, math.Inf(1)); c != nil && !c.isIdle() {
-			figures := []float64{c.utilisation, c.written, c.risk, c.cost, counter{p.space}.capacityOf(c, c.partitions) / p.PeakRate()}
+			figures := []float64{c.utilisation, c.written, c.risk, c.cost, counter{p.space}.capacityOf(c, c.partitions) / p.traffic.PeakRate()}
 			text += fmt.Sprintf("  %-11s %-14s %s\n", choice, sizeOf(c), outline(reflect.ValueOf(figures), ""))
 		}
 	}

@@ -31,7 +31,8 @@ func (r ranker) newTopic(ctx context.Context, choice Choice) *candidate {
 	moderate := r.countsFrom(weights.plainPartitions)[0]
 	prefersPlain := r.demand.To > 0 || plainCount <= max(moderate, weights.plainPartitions)
 	// This only saves the search among hundreds of plain consumers, each of which costs 1.
-	if !prefersPlain && r.demand.Consumers == 0 && threaded != nil && threaded.cost < r.PeakRate()/r.capacity(r.demand.threadsToday()) {
+	if !prefersPlain && r.demand.Consumers == 0 && threaded != nil &&
+		threaded.cost < r.traffic.PeakRate()/r.capacity(r.demand.threadsToday()) {
 		return threaded
 	}
 	plain := r.withoutThreads().groupFrom(ctx, choice, plainCount)

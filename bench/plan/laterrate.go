@@ -23,9 +23,9 @@ func (a *Advice) LaterRate(t *traffic.Traffic, topic partition.Topic) (rate floa
 	switch {
 	case err != nil:
 		return rate
-	case s.Measured:
+	case s.traffic.Measured:
 		return 0
-	case s.demand.PeakRate == rate || s.demand.PeakRate == s.Known.Rate:
+	case s.demand.PeakRate == rate || s.demand.PeakRate == s.traffic.Known.Rate:
 		return s.demand.PeakRate
 	}
 	const digits = 5 // People read this rate.
@@ -60,7 +60,7 @@ func (a *Advice) read(c Conditions, t *traffic.Traffic, topic partition.Topic) (
 // changed its key. The other keys would then seem to have shrunk, or to send all of the flood themselves. The same
 // goes for a tenant that is held back, whose excess no longer reaches the topic, and for a burst that the plan lets wait.
 func (a *Advice) anchored(c Conditions, m model, alloc allocation) model {
-	if m.Measured {
+	if m.traffic.Measured {
 		return m
 	}
 	// The rates in a plan are those at its horizon, and the conditions may have less growth or more.
@@ -69,8 +69,8 @@ func (a *Advice) anchored(c Conditions, m model, alloc allocation) model {
 	if others := m.notHeldBack(best.Quotas); len(others.Rows) > 0 && best.UnthrottledRate > 0 {
 		return a.scaled(c, m, others, grown*best.UnthrottledRate)
 	}
-	if best.LetsBurstsWait() && m.RecordedInTime() { // A quiet hour has the planned mean, and not the burst's rate.
-		return a.scaled(c, m, m.Sample, min(m.PeakRate(), grown*best.Wait.MeanRate*m.PeakFactor()))
+	if best.LetsBurstsWait() && m.traffic.RecordedInTime() { // A quiet hour has the planned mean, and not the burst's rate.
+		return a.scaled(c, m, m.traffic.Sample, min(m.traffic.PeakRate(), grown*best.Wait.MeanRate*m.traffic.PeakFactor()))
 	}
 	if best.Containment == nil {
 		return m
@@ -79,12 +79,12 @@ func (a *Advice) anchored(c Conditions, m model, alloc allocation) model {
 	floods := map[int]bool{}
 	for known := -1; known < len(floods); { // Leaving out a new flood raises the scale, which can show the next one.
 		known = len(floods)
-		others := m.Only(func(key int) bool { return !isContained(key) && !floods[key] })
+		others := m.traffic.Only(func(key int) bool { return !isContained(key) && !floods[key] })
 		if len(others.Rows) == 0 {
 			break
 		}
 		m = a.scaled(c, m, others, grown*best.Containment.OtherRate)
-		for _, k := range m.Top[:m.KeysAbove(m.demand.consumerLimit())] {
+		for _, k := range m.traffic.Top[:m.traffic.KeysAbove(m.demand.consumerLimit())] {
 			floods[k.Key] = true
 		}
 	}
@@ -93,9 +93,9 @@ func (a *Advice) anchored(c Conditions, m model, alloc allocation) model {
 
 // scaled returns a model in which a part of the sample has its planned rate, unless the sample itself shows a higher one.
 func (a *Advice) scaled(c Conditions, m model, part keyload.Sample, rate float64) model {
-	factor := rate / (part.Peak() * m.Scale)
+	factor := rate / (part.Peak() * m.traffic.Scale)
 	if !c.PlannedInput {
-		factor = max(factor, m.Known.Rate/m.demand.PeakRate)
+		factor = max(factor, m.traffic.Known.Rate/m.demand.PeakRate)
 	}
 	const digits = 6 // An unchanged input then keeps the saved rate, despite rounding errors.
 	if factor = units.Round(factor, digits); factor == 1 {
@@ -103,5 +103,5 @@ func (a *Advice) scaled(c Conditions, m model, part keyload.Sample, rate float64
 	}
 	d := *m.demand
 	d.PeakRate *= factor
-	return m.forSample(m.Sample, d)
+	return m.forSample(m.traffic.Sample, d)
 }

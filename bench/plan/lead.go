@@ -189,7 +189,7 @@ func (p *planner) addFollowers(ctx context.Context, a *Advice, leader *applicant
 		if r == leader {
 			continue
 		}
-		topic := partition.Topic{Client: p.client, Encoding: p.Encoding, Partitions: p.demand.Partitions}
+		topic := partition.Topic{Client: p.client, Encoding: p.traffic.Encoding, Partitions: p.demand.Partitions}
 		own, err := p.forGroup(topic, r.given)
 		if err != nil {
 			return nil, &GroupError{r.given.Group, err}

@@ -104,12 +104,12 @@ func (s *situation) withNames() *situation {
 		return s
 	}
 	a = s.forSimulation(a)
-	fixed, partitionsOf := make([][]int, s.Keys), a.router(s.Digests)
+	fixed, partitionsOf := make([][]int, s.traffic.Keys), a.router(s.traffic.Digests)
 	for key := range fixed {
 		fixed[key] = partitionsOf(key)
 	}
 	a.fixed, a.keySet, a.fitting = fixed, nil, nil
-	named := *s.Traffic
+	named := *s.traffic
 	named.Origin = nil
 	return &situation{model: s.withRates(&named), alloc: a, consumers: s.consumers}
 }
@@ -117,7 +117,7 @@ func (s *situation) withNames() *situation {
 // withRates returns a model for other rates of the same keys, in the same windows. It shares the routings and the assignments.
 func (m model) withRates(t *keyload.Traffic) model {
 	known := m.assignments
-	m = m.withEstimate(&estimate{Traffic: t, keySets: m.keySets, hashings: m.hashings, inBytes: m.inBytes}, *m.demand)
+	m = m.withEstimate(&estimate{traffic: t, keySets: m.keySets, hashings: m.hashings, inBytes: m.inBytes}, *m.demand)
 	m.assignments.formed, m.assignments.samples = known.formed, known.samples
 	return m
 }
@@ -126,15 +126,15 @@ func (st *strain) largestKey() (s breaking.Sender) {
 	if st.alloc.keyless || st.client.IgnoresKey() {
 		return s
 	}
-	st.key, s.Rate = st.Largest()
-	if s.Rate > 0 && st.key != st.Null && st.Routable(st.key) && !st.isGenerated(st.key) {
-		s.Name = st.Table.Name(st.key, st.Encoding)
+	st.key, s.Rate = st.traffic.Largest()
+	if s.Rate > 0 && st.key != st.traffic.Null && st.traffic.Routable(st.key) && !st.isGenerated(st.key) {
+		s.Name = st.traffic.Table.Name(st.key, st.traffic.Encoding)
 	}
 	return s
 }
 
 func (st *strain) largestTenant() (s breaking.Sender) {
-	st.tenants = st.named.Tenants()
+	st.tenants = st.named.traffic.Tenants()
 	if st.tenant, s.Rate = st.tenants.Largest(); s.Rate == 0 {
 		return s
 	}
@@ -142,7 +142,7 @@ func (st *strain) largestTenant() (s breaking.Sender) {
 	if q := st.alloc.quotas; q != nil {
 		s.Quota = cmp.Or(q.Listed[name], q.Default)
 	}
-	if st.Origin == nil {
+	if st.traffic.Origin == nil {
 		s.Name = partition.TenantName(name)
 	}
 	return s
@@ -165,7 +165,7 @@ func (st *strain) load(c breaking.Change, b metrics.Bottleneck) (_ float64, err 
 		return slices.Max(limiter{m}.throttle(a).written) / m.demand.writeRate(), nil
 	case isThrottled:
 		const ample = 1e9
-		loads := m.Tenants().Under(m.simulatedSetup(a), nil)
+		loads := m.traffic.Tenants().Under(m.simulatedSetup(a), nil)
 		if admitted := loads.Utilisation(*a.quotas); c.What != metrics.KeyGrows || admitted < loads.Utilisation(a.quotas.Times(ample)) {
 			return admitted, nil
 		}
@@ -177,8 +177,8 @@ func (st *strain) load(c breaking.Change, b metrics.Bottleneck) (_ float64, err 
 	case st.plan.Containment != nil:
 		return m.utilisationBeside(a, st.plan.Containment.partitions()), nil
 	case st.plan.LetsBurstsWait():
-		return m.Balance(m.routing(a), m.group(a)).MeanUtilisation, nil
-	case a.overflow != nil && st.Whole && !m.Whole && (c.What == metrics.KeyGrows || c.What == metrics.TenantGrows):
+		return m.traffic.Balance(m.routing(a), m.group(a)).MeanUtilisation, nil
+	case a.overflow != nil && st.traffic.Whole && !m.traffic.Whole && (c.What == metrics.KeyGrows || c.What == metrics.TenantGrows):
 		return st.beyondPlateau(m.utilisation(a)), nil
 	}
 	return m.utilisation(a), nil
@@ -239,11 +239,11 @@ func (st *strain) atRate(factor float64) (*situation, error) {
 	s := *st.situation
 	rate := factor * s.demand.designRate()
 	// Far from its own rate, a trace counts as a sample. A plan or a check at that rate would read it so, and must agree.
-	if reading := s.ReadingAt(factor); reading != s.ReadingAt(1) {
+	if reading := s.traffic.ReadingAt(factor); reading != s.traffic.ReadingAt(1) {
 		if _, known := st.reread[reading]; !known {
 			d := *s.demand
 			d.PeakRate, d.GrowthPerYear, d.Base = rate, 0, nil
-			m, err := newModel(keyload.AsStated, s.Counted, partition.Topic{Client: s.client, Encoding: s.Encoding}, d)
+			m, err := newModel(keyload.AsStated, s.traffic.Counted, partition.Topic{Client: s.client, Encoding: s.traffic.Encoding}, d)
 			if err != nil {
 				return nil, err
 			}
@@ -266,11 +266,11 @@ func (st *strain) atRate(factor float64) (*situation, error) {
 // withKeyTimes returns the situation if one key sends so many times as much.
 func (s situation) withKeyTimes(key int, factor float64) *situation {
 	before, a := s.model, s.alloc
-	grown := s.WithKeyTimes(key, factor)
+	grown := s.traffic.WithKeyTimes(key, factor)
 	grown.Whole = grown.Whole && a.overflow == nil // The real router would get the records as they were recorded.
 	s.model = s.withRates(grown)
 	if w := before.inBytes; w != nil {
-		s.inBytes = &estimate{Traffic: w.WithKeyTimes(key, factor), keySets: w.keySets, hashings: w.hashings}
+		s.inBytes = &estimate{traffic: w.traffic.WithKeyTimes(key, factor), keySets: w.keySets, hashings: w.hashings}
 	}
 	if a.keySet == nil {
 		return &s
@@ -286,9 +286,9 @@ func (s situation) withKeyTimes(key int, factor float64) *situation {
 
 // weighted returns the situation if the load of each key is multiplied by its weight.
 func (s situation) weighted(weights []float64) *situation {
-	sample, d := s.Weighted(weights), *s.demand
+	sample, d := s.traffic.Weighted(weights), *s.demand
 	sample.Whole = sample.Whole && s.alloc.overflow == nil // See withKeyTimes.
-	d.PeakRate *= sample.Peak() / s.Peak()
+	d.PeakRate *= sample.Peak() / s.traffic.Peak()
 	s.model = s.forSample(sample, d)
 	s.alloc = s.typical(s.alloc)
 	return &s

@@ -85,7 +85,7 @@ func (t *estimate) largestKeyRates(a allocation) []float64 {
 	if a.keyless || a.shared {
 		return make([]float64, a.partitions)
 	}
-	return t.KeyRates(a.partitions, a.router(t.Digests))
+	return t.traffic.KeyRates(a.partitions, a.router(t.traffic.Digests))
 }
 
 // largestKey returns the key that has the highest rate in any window, among those that have one partition.
@@ -93,19 +93,19 @@ func (t *estimate) largestKey() (key int, rate float64) { return t.largestKeyAft
 
 // largestKeyAfter is like largestKey, without so many of the top keys.
 func (t *estimate) largestKeyAfter(skipped int) (key int, rate float64) {
-	if len(t.Top) > skipped {
-		key, rate = t.Top[skipped].Key, t.Top[skipped].Peak
+	if len(t.traffic.Top) > skipped {
+		key, rate = t.traffic.Top[skipped].Key, t.traffic.Top[skipped].Peak
 	}
 	// The null key is never a top key, because no table can list it. But it can still be the largest.
-	if t.HashesNull() && slices.Max(t.Rates(t.Null)) > rate {
-		return t.Null, slices.Max(t.Rates(t.Null))
+	if t.traffic.HashesNull() && slices.Max(t.traffic.Rates(t.traffic.Null)) > rate {
+		return t.traffic.Null, slices.Max(t.traffic.Rates(t.traffic.Null))
 	}
 	return key, rate
 }
 
 // worstWindow returns the window in which an allocation has its highest utilisation, before any overflow.
 func (m model) worstWindow(a allocation) *keyload.Window {
-	return m.WorstWindow(keyload.Setup{Routing: m.routing(a), Group: m.group(a)})
+	return m.traffic.WorstWindow(keyload.Setup{Routing: m.routing(a), Group: m.group(a)})
 }
 
 // group returns the consumers of an allocation.
@@ -119,7 +119,7 @@ func (m model) capacity(threads int) float64 {
 }
 
 // evenRate returns a lower bound for the rate of the busiest consumer.
-func (m model) evenRate(a allocation) float64 { return m.PeakRate() / float64(a.consumers) }
+func (m model) evenRate(a allocation) float64 { return m.traffic.PeakRate() / float64(a.consumers) }
 
 // nearlyFull is the highest utilisation that counts as keeping up. Round inputs often give exactly 100%, at which a queue never
 // drains. A lower value would add a consumer for the few minutes of a deployment.

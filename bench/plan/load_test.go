@@ -74,7 +74,7 @@ func TestHashedNullKeyCanBeTheLargest(t *testing.T) {
 	input := listOf(t, entry{records: 15e9}, entry{key: keyAt(0), records: 5e9})
 	p := plannerOn(t, topicWith(t, "librdkafka-murmur2"), Demand{PeakRate: 200}, input)
 	key, rate := p.largestKey()
-	assert.DeepEqual(t, []any{key, rate}, []any{p.Null, 150.0}, rounding)
+	assert.DeepEqual(t, []any{key, rate}, []any{p.traffic.Null, 150.0}, rounding)
 	assert.DeepEqual(t, []Obstacle{p.whyNoSize(Salted), p.whyNoSize(ShareGroup)}, []Obstacle{KeyTooLarge, Overloaded})
 	assert.DeepEqual(t, p.trials().windows[0].keys, []trialKey{{1, 0, 150}, {0, 1, 50}}, rounding)
 	assert.Check(t, !slices.Contains(p.trials().keepsName[1], false))

@@ -21,7 +21,7 @@ func (m margins) headroom(c *candidate) *Headroom {
 func (m margins) roomForNewKey(a allocation) float64 {
 	d := m.demand
 	if a.overflow != nil { // The key can use what all partitions have left below their budgets.
-		return max(0, float64(a.partitions)*a.overflow.PartitionRate-m.PeakRate())
+		return max(0, float64(a.partitions)*a.overflow.PartitionRate-m.traffic.PeakRate())
 	}
 	if a.isolates() && a.consumers == a.partitions { // A new key cannot reach the consumers of the isolated ones.
 		a.table = slices.Clone(a.table)

@@ -73,10 +73,10 @@ func (m model) forGroup(topic partition.Topic, d Demand) (_ model, err error) {
 		return model{}, err
 	}
 	d.PeakRate, d.RecordBytes, d.HorizonYears = m.demand.PeakRate, m.demand.RecordBytes, m.demand.HorizonYears
-	if m.layoutToday, err = layoutToday(&d, m.client, m.Table); err != nil {
+	if m.layoutToday, err = layoutToday(&d, m.client, m.traffic.Table); err != nil {
 		return model{}, err
 	}
-	return m.withDemand(d), cmp.Or(checkLatency(m.Sample, &d), d.checkRates())
+	return m.withDemand(d), cmp.Or(checkLatency(m.traffic.Sample, &d), d.checkRates())
 }
 
 // withDemand returns a model that shares the estimate and all that has been calculated from it.
@@ -108,7 +108,7 @@ func (m model) forSample(s keyload.Sample, d Demand) model {
 		largerRecords*d.designRate() > d.writeLimit() {
 		s.InBytes = true
 		s.Measured, s.Whole = false, false
-		t.inBytes = newEstimate(s, t.Scale/d.RecordBytes, d.writeLimit(), d.MaxKeySets)
+		t.inBytes = newEstimate(s, t.traffic.Scale/d.RecordBytes, d.writeLimit(), d.MaxKeySets)
 	}
 	return m.withEstimate(t, d)
 }
@@ -121,12 +121,12 @@ func (m model) withEstimate(t *estimate, d Demand) model {
 
 // without returns a model in which some keys send nothing, and all others keep their rates. It reports whether any key is left.
 func (m model) without(isLeftOut func(key int) bool) (others model, remains bool) {
-	s := m.Only(func(key int) bool { return !isLeftOut(key) })
+	s := m.traffic.Only(func(key int) bool { return !isLeftOut(key) })
 	if len(s.Rows) == 0 {
 		return model{}, false
 	}
 	d := *m.demand
-	d.PeakRate *= s.Peak() / m.Peak()
+	d.PeakRate *= s.Peak() / m.traffic.Peak()
 	return m.forSample(s, d), true
 }
 

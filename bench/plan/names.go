@@ -69,7 +69,8 @@ func (a allocation) layoutID() layoutID {
 }
 
 func (t *estimate) newKeySetCache() *keySetCache {
-	c := &keySetCache{Sets: keysets.New(t.Traffic, t.Table, t.Encoding, t.isGenerated), medians: map[medianID]keysets.Summary{}}
+	c := &keySetCache{Sets: keysets.New(t.traffic, t.traffic.Table, t.traffic.Encoding, t.isGenerated),
+		medians: map[medianID]keysets.Summary{}}
 	c.Limit = t.maxKeySets
 	return c
 }
@@ -78,7 +79,7 @@ func (t *estimate) newKeySetCache() *keySetCache {
 // median over key sets. Pools of tenants are an exception. They are sized for the keys under their original names, so only
 // their chance of overload covers other hashes.
 func (t *estimate) dependsOnKeySet(a allocation) bool {
-	return t.Origin.HasGeneratedKeys() && a.partitions > 0 && !a.keyless && !a.hasPools() && len(t.Top) > 0 &&
+	return t.traffic.Origin.HasGeneratedKeys() && a.partitions > 0 && !a.keyless && !a.hasPools() && len(t.traffic.Top) > 0 &&
 		t.keySets().Accepted(a.partitions)
 }
 
@@ -156,14 +157,14 @@ func (t *estimate) setup(a allocation) keysets.Setup {
 		return keysets.Keyless(a.partitions)
 	}
 	c := t.keySets()
-	s := c.Hashed(t.Digests, a.partitions)
+	s := c.Hashed(t.traffic.Digests, a.partitions)
 	if a.table == nil && a.fixed == nil && a.fitting == nil && a.isolation == nil {
 		return s
 	}
 	a.keySet = nil
 	s.Fitted = a.fitting != nil
 	s.Varies = s.Fitted && a.fitting.choice == Isolated
-	s.Generated = func(key int) int { return a.home(t.Digests, key)[0] }
+	s.Generated = func(key int) int { return a.home(t.traffic.Digests, key)[0] }
 	s.Route = func(m keysets.Set) (keysets.Routing, error) {
 		b := t.underKeySet(a, m)
 		var isolated int // The largest key gives all such tables one utilisation, so their lengths select the typical one.
@@ -171,7 +172,7 @@ func (t *estimate) setup(a allocation) keysets.Setup {
 			isolated = len(b.table)
 		}
 		return keysets.Routing{Routing: t.keySetRouting(b), HotKeys: isolated, Probe: func(i int) int {
-			return b.isolation.avoidName(c.Probe(i), int(t.Digests.Client().Place(c.Probe(i), a.partitions)))
+			return b.isolation.avoidName(c.Probe(i), int(t.traffic.Digests.Client().Place(c.Probe(i), a.partitions)))
 		}}, nil
 	}
 	return s
@@ -192,8 +193,8 @@ func (t *estimate) keySetRouting(a allocation) *keyload.Routing {
 
 // unkeyed returns keyload.Routing.Unkeyed for an allocation.
 func (t *estimate) unkeyed(a allocation) []float64 {
-	if t.Null >= 0 {
-		return keyload.Even(a.partitions, a.home(t.Digests, t.Null))
+	if t.traffic.Null >= 0 {
+		return keyload.Even(a.partitions, a.home(t.traffic.Digests, t.traffic.Null))
 	}
 	return keyload.Even(a.partitions, a.hashed)
 }
@@ -202,25 +203,25 @@ func (t *estimate) unkeyed(a allocation) []float64 {
 // made again, as it would be if real keys hashed like these.
 func (t *estimate) underKeySet(a allocation, m keysets.Set) allocation {
 	c := t.keySets()
-	names, homes := c.Table(m.Index), c.Homes(m.Index, t.Digests.Client(), a.partitions)
+	names, homes := c.Table(m.Index), c.Homes(m.Index, t.traffic.Digests.Client(), a.partitions)
 	routes := slices.Clone(a.table)
 	if a.fitting != nil {
 		hashed := t.underKeySet(keyHash(a.partitions), m)
-		routes = t.routes(*a.fitting, c.PeaksUnder(m), t.Top, hashed)
+		routes = t.routes(*a.fitting, c.PeaksUnder(m), t.traffic.Top, hashed)
 		a.isolation, a.hashed = nil, hashed.hashed
 		if a.fitting.choice == Isolated && routes != nil {
 			var own []int
 			for _, r := range routes {
 				own = append(own, r.partitions...)
 			}
-			a.reserve(t.Table, own)
+			a.reserve(t.traffic.Table, own)
 		}
 	}
 	if a.deployed == nil {
 		a.table = routes
 	}
 
-	small := c.Small(m, t.Digests, a.partitions, a.hashed)
+	small := c.Small(m, t.traffic.Digests, a.partitions, a.hashed)
 	a.keySet = &keySetPlacement{Set: m, positions: c.Positions, partitions: make([][]int, len(homes)), small: small}
 	lists := t.lists(a)
 	for position, key := range c.Large {
@@ -242,9 +243,9 @@ func (t *estimate) underKeySet(a allocation, m keysets.Set) allocation {
 func (t *estimate) lists(a allocation) func(key int) bool {
 	listed := routedKeys(cmp.Or(a.deployed, new(deploy.Plan)))
 	for _, r := range a.table {
-		listed[string(t.Table.Key(r.key))] = true
+		listed[string(t.traffic.Table.Key(r.key))] = true
 	}
-	return func(key int) bool { return listed[string(t.Table.Key(key))] }
+	return func(key int) bool { return listed[string(t.traffic.Table.Key(key))] }
 }
 
 // forSimulation returns the allocation under a key set for which a simulation shows the median utilisation. That need not be

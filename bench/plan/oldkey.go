@@ -68,14 +68,14 @@ func (p *planner) addOldKey(ctx context.Context, a *Advice) error {
 
 // retiredKey returns the value for Baseline.RetiredKey.
 func (p *planner) retiredKey() (none partition.Name) {
-	if len(p.old.Top) == 0 {
+	if len(p.old.traffic.Top) == 0 {
 		return none
 	}
-	largest := p.old.Top[0].Key
-	for key := range p.Table.Len() {
-		if bytes.Equal(p.Table.Key(key), p.old.Table.Key(largest)) {
+	largest := p.old.traffic.Top[0].Key
+	for key := range p.traffic.Table.Len() {
+		if bytes.Equal(p.traffic.Table.Key(key), p.old.traffic.Table.Key(largest)) {
 			return none
 		}
 	}
-	return p.old.Table.Name(largest, p.old.Encoding)
+	return p.old.traffic.Table.Name(largest, p.old.traffic.Encoding)
 }

@@ -90,14 +90,14 @@ const (
 // newExcerpt returns the estimate for an excerpt of about so many rows, or nil if the trace is not much longer. The limit is that
 // of [keyload.New].
 func (t *estimate) newExcerpt(rows int, limit float64) *estimate {
-	if !t.Whole || t.Aggregated() || len(t.Rows) <= 2*rows {
+	if !t.traffic.Whole || t.traffic.Aggregated() || len(t.traffic.Rows) <= 2*rows {
 		return nil
 	}
-	s, shorter := t.Excerpt(rows)
+	s, shorter := t.traffic.Excerpt(rows)
 	if !shorter {
 		return nil
 	}
-	excerpt := newEstimate(s, t.Scale, limit, t.maxKeySets)
+	excerpt := newEstimate(s, t.traffic.Scale, limit, t.maxKeySets)
 	excerpt.inBytes = t.inBytes
 	return excerpt
 }
@@ -156,9 +156,9 @@ func (t *estimate) splitLoads(rates []float64, a allocation, window int) splitLo
 	l := newSplitLoads(len(rates))
 	l.rates = rates
 	movableRate := a.overflow.MovableRate(floats.Sum(rates), a.partitions)
-	for _, k := range t.Top {
+	for _, k := range t.traffic.Top {
 		if rate := k.Rates[window]; rate > movableRate {
-			l.markMovable(a.home(t.Digests, k.Key)[0], rate, t.IsBursty(k.Key))
+			l.markMovable(a.home(t.traffic.Digests, k.Key)[0], rate, t.traffic.IsBursty(k.Key))
 		}
 	}
 	return l
@@ -279,19 +279,19 @@ func (t *estimate) overflowKeyRates(a allocation) []float64 {
 func (t *estimate) fluidKeyRates(a allocation) []float64 {
 	highest, staying := make([]float64, a.partitions), make([]float64, a.partitions)
 	raise := func(p int, rate float64) { highest[p] = max(highest[p], rate) }
-	for window, rates := range t.SlotRates(t.routing(a)) {
+	for window, rates := range t.traffic.SlotRates(t.routing(a)) {
 		movableRate := a.overflow.MovableRate(floats.Sum(rates), a.partitions)
-		for _, k := range t.Top {
+		for _, k := range t.traffic.Top {
 			if rate := k.Rates[window]; rate <= movableRate {
-				raise(a.home(t.Digests, k.Key)[0], rate)
+				raise(a.home(t.traffic.Digests, k.Key)[0], rate)
 			}
 		}
-		if t.HashesNull() { // The router never moves those records.
-			raise(a.home(t.Digests, t.Null)[0], t.Rates(t.Null)[window])
+		if t.traffic.HashesNull() { // The router never moves those records.
+			raise(a.home(t.traffic.Digests, t.traffic.Null)[0], t.traffic.Rates(t.traffic.Null)[window])
 		}
 		l := t.splitLoads(rates, a, window)
 		floats.SubTo(staying, l.rates, l.movable)
-		l.divert(a.overflow, t.Width)
+		l.divert(a.overflow, t.traffic.Width)
 		for p, rate := range l.keyRates(staying) {
 			raise(p, rate)
 		}
@@ -312,9 +312,9 @@ type fluid struct {
 
 // newFluid applies the router of an allocation to the loads of a routing.
 func (t *estimate) newFluid(a allocation, start *keyload.Routing) fluid {
-	f := fluid{router: *a.overflow, partitions: a.partitions, rates: t.SlotRates(start)}
+	f := fluid{router: *a.overflow, partitions: a.partitions, rates: t.traffic.SlotRates(start)}
 	for i, rates := range f.rates {
-		f.shed = max(f.shed, t.splitLoads(rates, a, i).divert(a.overflow, t.Width))
+		f.shed = max(f.shed, t.splitLoads(rates, a, i).divert(a.overflow, t.traffic.Width))
 	}
 	return f
 }
@@ -353,8 +353,8 @@ func (t *estimate) diverted(a allocation) keyload.Rekeyed {
 		r.partitions = a.partitions
 		r.keyRates = nil
 		// The budgets are for the planned rate, so the trace is sped up to that rate.
-		r.route(t.Rows, t.Table, t.Digests.Client(), t.Scale*float64(t.Width)/1e9)
-		r.sample = t.Rekeyed(t.Rows, a.partitions, r.slots)
+		r.route(t.traffic.Rows, t.traffic.Table, t.traffic.Digests.Client(), t.traffic.Scale*float64(t.traffic.Width)/1e9)
+		r.sample = t.traffic.Rekeyed(t.traffic.Rows, a.partitions, r.slots)
 	}
 	return r.sample
 }
@@ -367,25 +367,25 @@ func (t *estimate) replayedKeyRates(a allocation) []float64 {
 		return r.keyRates
 	}
 	ranks := map[int]int{}
-	if t.HashesNull() {
-		ranks[t.Null] = 0
+	if t.traffic.HashesNull() {
+		ranks[t.traffic.Null] = 0
 	}
 	// The router spreads a large key over many partitions, so a smaller key that stays whole can be the busiest of all.
-	for _, k := range t.Top[:min(len(t.Top), keyload.LargeKeys)] {
+	for _, k := range t.traffic.Top[:min(len(t.traffic.Top), keyload.LargeKeys)] {
 		ranks[k.Key] = len(ranks)
 	}
 	var rows traffic.Trace
 	var pairOf []int32 // by those rows, the number for their key and partition
-	for i, row := range t.Rows {
+	for i, row := range t.traffic.Rows {
 		if rank, counted := ranks[int(row.Key)]; counted {
 			rows, pairOf = append(rows, row), append(pairOf, int32(rank*a.partitions)+r.slots[i])
 		}
 	}
 	r.keyRates = make([]float64, a.partitions)
 	pairs := len(ranks) * a.partitions
-	for pair, amount := range t.Rekeyed(rows, pairs, pairOf).GroupPeaks(pairs, func(pair int) int { return pair }) {
+	for pair, amount := range t.traffic.Rekeyed(rows, pairs, pairOf).GroupPeaks(pairs, func(pair int) int { return pair }) {
 		p := pair % a.partitions
-		r.keyRates[p] = max(r.keyRates[p], amount*t.Scale)
+		r.keyRates[p] = max(r.keyRates[p], amount*t.traffic.Scale)
 	}
 	return r.keyRates
 }

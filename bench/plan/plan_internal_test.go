@@ -63,10 +63,10 @@ func TestTrafficThatCannotBePlanned(t *testing.T) {
 	}
 
 	p := plannerOf(t, Demand{PeakRate: 5}, timed(2, atTimes(49, 0, 60)))
-	assert.Check(t, !p.Timed() && slices.Contains(p.Counted.Findings, finding.Finding{Code: finding.HiddenBursts, Count: 2, Total: 100}))
+	assert.Check(t, !p.traffic.Timed() && slices.Contains(p.traffic.Counted.Findings, finding.Finding{Code: finding.HiddenBursts, Count: 2, Total: 100}))
 	scan := bucketed(t, 60)
 	scan.Findings = []finding.Finding{{Code: finding.PartialScan}}
-	assert.Check(t, !plannerOf(t, Demand{PeakRate: 5}, scan).Timed())
+	assert.Check(t, !plannerOf(t, Demand{PeakRate: 5}, scan).traffic.Timed())
 	_, err := evenLoad(t, Demand{PeakRate: 5, Choice: Salted}).advise(t.Context(), false)
 	assert.Equal(t, fieldOf(err), "Demand.Choice")
 }
@@ -77,7 +77,7 @@ func TestRateAndSizesComeFromTheTraffic(t *testing.T) {
 	assert.DeepEqual(t, []float64{d.PeakRate, d.RecordBytes}, []float64{10_000, 200}, rounding)
 
 	totals := listOf(t, entry{keyAt(0), 1, 5e6, ""}, entry{keyAt(1), 1, 10, ""})
-	keys := plannerOf(t, Demand{PeakRate: 5, RecordBytes: 500}, totals).Table
+	keys := plannerOf(t, Demand{PeakRate: 5, RecordBytes: 500}, totals).traffic.Table
 	assert.DeepEqual(t, []int64{keys.Records(0), keys.Records(1)}, []int64{10_000, 1})
 }
 

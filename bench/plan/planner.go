@@ -37,7 +37,7 @@ func plannerWith(m model, b *background) *planner {
 
 func (p *planner) advise(ctx context.Context, review bool) (*Advice, error) {
 	// A router for hot keys needs at least one key to list. Without any, the selected remedy would have no row.
-	if c := p.demand.Choice; c.treatsHotKeys() && len(p.Top) == 0 {
+	if c := p.demand.Choice; c.treatsHotKeys() && len(p.traffic.Top) == 0 {
 		return nil, finding.Invalid("Demand.Choice", "remove it",
 			"%s has no effect, because the client hashes no frequent key", c)
 	}
@@ -148,37 +148,37 @@ func (p *planner) advice(ctx context.Context, requested Demand, decided decision
 	risks := append(whatIf{p.describer}.sharedLimit(ctx, a, best, remedies), warner{p.describer}.risks(best, a.Plans[0])...)
 	a.AddFindings(slices.Concat(d.shortRetention(), doubter{p.model}.inputFindings(a.Plans[0]), warner{p.describer}.keyMistakes(), risks, doubter{p.model}.doubts(requested.Choice))...)
 	if best.obstacle != "" { // A refusal has no risks, but its ways out do.
-		a.AddFindings(p.HotKeysChange(p.demand.ConsumerRate)...)
+		a.AddFindings(p.traffic.HotKeysChange(p.demand.ConsumerRate)...)
 	}
 	return a, ctx.Err()
 }
 
 // describeTraffic sets the fields that do not depend on a plan.
 func (p *planner) describeTraffic(a *Advice) {
-	d, busiest := p.demand, p.Windows[0]
+	d, busiest := p.demand, p.traffic.Windows[0]
 	a.Today = p.baselineToday()
-	if p.RecordedInTime() {
+	if p.traffic.RecordedInTime() {
 		a.Window = &Window{
-			Start: p.StartOf(busiest.Span), Seconds: float64(p.Width) / 1e9,
-			Rate: p.RecordedRate(), Widened: p.Widened, Scaled: !p.Measured, Replayed: p.simulator().replay() != nil,
+			Start: p.traffic.StartOf(busiest.Span), Seconds: float64(p.traffic.Width) / 1e9,
+			Rate: p.traffic.RecordedRate(), Widened: p.traffic.Widened, Scaled: !p.traffic.Measured, Replayed: p.simulator().replay() != nil,
 		}
 	}
-	if origin := p.Origin; origin != nil {
+	if origin := p.traffic.Origin; origin != nil {
 		a.Generated = &Generated{Users: origin.Traffic.Users, Tenants: origin.Traffic.Tenants}
-		if p.Timed() {
-			a.Generated.PeakSeconds = p.WindowOf(p.AtPeak()).Seconds()
+		if p.traffic.Timed() {
+			a.Generated.PeakSeconds = p.traffic.WindowOf(p.traffic.AtPeak()).Seconds()
 		}
 	}
-	if d.By == placement.Bytes && !p.InBytes {
+	if d.By == placement.Bytes && !p.traffic.InBytes {
 		a.AssumedRecordBytes = d.recordBytes()
 	}
-	for key := range p.Keys {
-		if !p.Digests.Rule(key).Decides() {
-			a.UnkeyedShare += p.LoadOf(key, busiest).Rate / p.PeakRate()
+	for key := range p.traffic.Keys {
+		if !p.traffic.Digests.Rule(key).Decides() {
+			a.UnkeyedShare += p.traffic.LoadOf(key, busiest).Rate / p.traffic.PeakRate()
 		}
 	}
-	if len(p.HotKeys()) > 0 {
-		a.LargestKey = new(p.hotKey(p.Top[0].Key, p.Top[0].Peak, nil))
+	if len(p.traffic.HotKeys()) > 0 {
+		a.LargestKey = new(p.hotKey(p.traffic.Top[0].Key, p.traffic.Top[0].Peak, nil))
 	}
 	a.LatencyUnconfirmed = p.simulator().latencyUnconfirmed()
 	a.IgnoresKeys = p.client.IgnoresKey()
@@ -204,7 +204,7 @@ func (p *planner) oversized(prospect Prospect) *Oversized {
 	if utilisation < weights.fullKey {
 		return nil
 	}
-	peak := slices.Max(p.Rates(key))
+	peak := slices.Max(p.traffic.Rates(key))
 	if largest, rate := p.largestKey(); largest == key { // The windows can miss a little of its burst.
 		peak = rate
 	}
@@ -215,9 +215,9 @@ func (p *planner) oversized(prospect Prospect) *Oversized {
 	// A refusal should also say what happens without a change. A consumer at 300% gets three minutes of work in each
 	// minute, and so falls two minutes behind: the wait is the time × (utilisation − 1).
 	a := p.baseline()
-	window := floats.MaxIdx(p.Rates(key))
+	window := floats.MaxIdx(p.traffic.Rates(key))
 	consumers := p.owners(a)
-	home := a.home(p.Digests, key) // A deployed plan may have salted the key.
+	home := a.home(p.traffic.Digests, key) // A deployed plan may have salted the key.
 	together := keyload.ByOwner(p.partitionRates(a)[window], consumers)[consumers[home[0]]]
 	busiest := together / (d.ConsumerRate * float64(a.threads))
 	if !a.shared { // The key has one thread, unless the members of a share group divide it among them.

@@ -158,12 +158,12 @@ func (p polls) longestPoll(records int64) float64 {
 
 // fullPoll returns the number of records in the slowest kind of poll, and their mean processing time in seconds.
 func (p polls) fullPoll(limit int64) (records, seconds float64) {
-	d, keys := p.demand, p.Table
+	d, keys := p.demand, p.traffic.Table
 	if d.By != placement.Bytes {
 		return float64(limit), 1 / d.ConsumerRate
 	}
 	size := d.recordBytes()
-	for _, hot := range p.HotKeys() { // A hot key can fill a poll by itself.
+	for _, hot := range p.traffic.HotKeys() { // A hot key can fill a poll by itself.
 		size = max(size, float64(keys.Bytes(hot.Key))/float64(max(1, keys.Records(hot.Key))))
 	}
 	// Large records fill a fetch before they fill a poll, so fetch.max.bytes limits their number too.

@@ -22,7 +22,7 @@ func (ch chooser) cheapestOf(ctx context.Context, choices []Choice) *candidate {
 		}
 		// With real keys, most remedies can win only by their cost, so their search can end early.
 		bound := math.Inf(1)
-		if best := ch.bestOf(found); best != nil && !ch.canComeFirst(choice) && !ch.isNew && !ch.Origin.HasGeneratedKeys() {
+		if best := ch.bestOf(found); best != nil && !ch.canComeFirst(choice) && !ch.isNew && !ch.traffic.Origin.HasGeneratedKeys() {
 			bound = best.cost
 		}
 		if c := ch.cheapest(ctx, choice, bound); c != nil && !c.isIdle() {
@@ -73,7 +73,7 @@ func (ch chooser) makesNeedless(plain, c *candidate) bool {
 		// No trial has a key that is larger than those of the input, and only overflow copes with one. On a real trace, more
 		// consumers reached 186% where overflow reached 66%.
 		enlarges := ch.grows(c) || c.threads > ch.demand.threadsToday()
-		return stays && enlarges || ch.HotKeysChange(ch.demand.ConsumerRate) == nil
+		return stays && enlarges || ch.traffic.HotKeysChange(ch.demand.ConsumerRate) == nil
 	}
 	return true
 }
@@ -137,7 +137,7 @@ func (r ranker) sufficientGroup(c *candidate) *candidate {
 func (r ranker) grownTopic(ctx context.Context, bound float64) *candidate {
 	d := r.demand
 	most := weights.largeGrowth*d.groupToday() + 1 // One may be a spare.
-	evenLoadFits := r.PeakRate() <= float64(most*d.threadsToday())*d.consumerLimit()
+	evenLoadFits := r.traffic.PeakRate() <= float64(most*d.threadsToday())*d.consumerLimit()
 	if d.mostThreads() == d.threadsToday() || !evenLoadFits || !r.threadsAloneDo() {
 		return r.existingTopic(ctx, Partitions, bound)
 	}

@@ -197,7 +197,7 @@ func (p pricer) routerHasRoom(a allocation) bool {
 	if a.overflow == nil || p.demand.isGiven(a.partitions) {
 		return true
 	}
-	even := p.PeakRate() * float64(a.partitionsPerConsumer()) / float64(a.partitions)
+	even := p.traffic.PeakRate() * float64(a.partitionsPerConsumer()) / float64(a.partitions)
 	return weights.overflowImbalance*even <= p.ceiling*p.capacity(a.threads)
 }
 
@@ -206,22 +206,22 @@ func (p pricer) routerHasRoom(a allocation) bool {
 func (p pricer) reorderedShare(a allocation) float64 {
 	if a.overflow != nil {
 		// Every diverted record counts, because it leaves the queue in which the earlier records of its key wait.
-		return p.divertedRate(a) / p.PeakRate()
+		return p.divertedRate(a) / p.traffic.PeakRate()
 	}
 	if !a.salts() { // That includes NoKey and ShareGroup, which are feasible only if no order is needed.
 		return 0
 	}
-	partitionsOf := a.router(p.Digests)
-	return p.reorderedBySalts(p.Top, func(k keyload.TopKey) bool { return len(partitionsOf(k.Key)) > 1 })
+	partitionsOf := a.router(p.traffic.Digests)
+	return p.reorderedBySalts(p.traffic.Top, func(k keyload.TopKey) bool { return len(partitionsOf(k.Key)) > 1 })
 }
 
 // reorderedBySalts is like reorderedShare for a table that splits some of the given keys.
 func (p pricer) reorderedBySalts(keys []keyload.TopKey, splits func(keyload.TopKey) bool) float64 {
-	salted := make([]float64, len(p.Windows))
+	salted := make([]float64, len(p.traffic.Windows))
 	for _, k := range keys {
 		if splits(k) {
 			floats.Add(salted, k.Rates)
 		}
 	}
-	return weights.saltedReordering * slices.Max(salted) / p.PeakRate()
+	return weights.saltedReordering * slices.Max(salted) / p.traffic.PeakRate()
 }

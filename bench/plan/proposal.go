@@ -80,7 +80,7 @@ func (de describer) proposal(r *remedy) *Proposal {
 		de.describeThrottled(out, a, r.throttled)
 	} else {
 		out.HottestRate = de.highestRate(a.forPartitions(), a.eachPartition())
-		out.Imbalance = metrics.OverMean(out.HottestRate, de.PeakRate(), a.partitions)
+		out.Imbalance = metrics.OverMean(out.HottestRate, de.traffic.PeakRate(), a.partitions)
 		out.Variation = de.variation(a)
 		out.Delay = breakdown{de.model}.delay(atPeak)
 	}
@@ -101,8 +101,8 @@ func (de describer) proposal(r *remedy) *Proposal {
 		de.rollout.addSwitch(out, a, r.throttled)
 	}
 	for _, route := range a.table {
-		rank := slices.IndexFunc(de.Top, func(k keyload.TopKey) bool { return k.Key == route.key })
-		out.HotKeys = append(out.HotKeys, de.hotKey(route.key, de.Top[rank].Peak, route.partitions))
+		rank := slices.IndexFunc(de.traffic.Top, func(k keyload.TopKey) bool { return k.Key == route.key })
+		out.HotKeys = append(out.HotKeys, de.hotKey(route.key, de.traffic.Top[rank].Peak, route.partitions))
 	}
 	if a.fitting != nil {
 		out.Fit = &a.fitting.Fit
@@ -135,8 +135,8 @@ func (de describer) decidedBy(r *remedy) Limit {
 }
 
 func (t *estimate) hotKey(key int, peak float64, partitions []int) HotKey {
-	name := t.Table.Name(key, t.Encoding)
-	return HotKey{Key: name, Rate: peak, Share: peak / t.PeakRate(), Partitions: partitions, Invented: t.isGenerated(key)}
+	name := t.traffic.Table.Name(key, t.traffic.Encoding)
+	return HotKey{Key: name, Rate: peak, Share: peak / t.traffic.PeakRate(), Partitions: partitions, Invented: t.isGenerated(key)}
 }
 
 // deployable returns the configuration for producers.
@@ -144,9 +144,9 @@ func (m model) deployable(o allocation) *deploy.Plan {
 	if o.deployed != nil {
 		return new(*o.deployed)
 	}
-	plan := &deploy.Plan{Schema: deploy.Schema, KeyEncoding: m.Encoding.String(), Partitions: o.partitions}
+	plan := &deploy.Plan{Schema: deploy.Schema, KeyEncoding: m.traffic.Encoding.String(), Partitions: o.partitions}
 	plan.SetClient(m.client)
-	encoding := m.Encoding
+	encoding := m.traffic.Encoding
 	if _, needed := encoding.Schema(); needed { // A partitioner has the serialised key, but no schema.
 		encoding = partition.Hex
 		plan.KeyEncoding = partition.Hex.String()
@@ -159,7 +159,7 @@ func (m model) deployable(o allocation) *deploy.Plan {
 		}
 	case o.table != nil:
 		for _, r := range o.table {
-			key := deploy.KeyOf(m.Table.Key(r.key), encoding)
+			key := deploy.KeyOf(m.traffic.Table.Key(r.key), encoding)
 			plan.Table = append(plan.Table, salting.Route{KeyText: key, Partitions: r.partitions})
 		}
 		if o.isolates() {
@@ -178,8 +178,8 @@ func (p *planner) brokers(a allocation) *cluster.Report {
 		return nil
 	}
 	a.overflow = nil // Its rates are in another unit. Without it, the busiest broker can only be busier.
-	d, s, scale := p.demand, p.Sample, p.Scale
-	if _, size := p.Table.Total(); size > 0 {
+	d, s, scale := p.demand, p.traffic.Sample, p.traffic.Scale
+	if _, size := p.traffic.Table.Total(); size > 0 {
 		s.InBytes = true
 	} else if d.By == placement.Records {
 		scale *= cmp.Or(d.RecordBytes, 1)
@@ -187,12 +187,12 @@ func (p *planner) brokers(a allocation) *cluster.Report {
 	// Brokers are limited by bytes, whatever limits the consumers, so they get an estimate of their own. The network
 	// must carry the peak, but the disks fill at the mean rate, so the report needs both.
 	t := newEstimate(s, scale, 0, d.MaxKeySets)
-	mean := t.routing(a).In(t.Mean).Slots
-	perWindow := p.MeanAmount()
+	mean := t.routing(a).In(t.traffic.Mean).Slots
+	perWindow := p.traffic.MeanAmount()
 	if d.PeakFactor > 0 { // The stated mean replaces that of the sample.
-		perWindow = p.Sample.Peak() / d.PeakFactor
+		perWindow = p.traffic.Sample.Peak() / d.PeakFactor
 	}
-	floats.Scale(perWindow/p.Sum.Rate*float64(p.Duration())/float64(p.Width), mean)
+	floats.Scale(perWindow/p.traffic.Sum.Rate*float64(p.traffic.Duration())/float64(p.traffic.Width), mean)
 	return p.demand.Cluster.Grow(a.partitions).Load(cluster.Traffic{
 		Peak: t.partitionRates(a), Mean: mean, MeanIsBound: d.PeakFactor == 0 && !s.CoversDay(),
 		Compacted: d.Compacted, LiveBytes: d.LiveBytes, Groups: d.Readers,
@@ -206,7 +206,7 @@ func (de describer) keepsOrder(c Choice) bool {
 	// never kept their order.
 	sharedKeys := c == PerTenant && finding.Has(de.tenantFindings(), finding.SharedKeys)
 	if c == Quota { // One tenant's record can wait, and be overtaken by that of another tenant.
-		sharedKeys = finding.Has(traffic.KeyFindings(de.Table), finding.SharedKeys)
+		sharedKeys = finding.Has(traffic.KeyFindings(de.traffic.Table), finding.SharedKeys)
 	}
 	return !de.demand.remedyOf(c).Reorders() && !sharedKeys && !de.client.IgnoresKey()
 }

@@ -53,7 +53,7 @@ func TestRoomForANewKey(t *testing.T) {
 	assert.DeepEqual(t, margins{p.model}.roomForNewKey(p.withOverflow(keyHash(1))), 0.0, rounding)
 	assert.DeepEqual(t, margins{p.model}.roomForNewKey(setup(3, 1, 2)), 80.0, rounding)
 	assert.DeepEqual(t, margins{p.model}.roomForNewKey(setup(3, 1, 3)), 100.0, rounding)
-	isolated := p.isolate(keyHash(3), p.Top[:1])
+	isolated := p.isolate(keyHash(3), p.traffic.Top[:1])
 	assert.DeepEqual(t, margins{p.model}.roomForNewKey(isolated), 80.0, rounding)
 	assert.DeepEqual(t, margins{p.model}.roomForNewKey(isolated.resized(2)), 0.0, rounding)
 	assert.DeepEqual(t, margins{withRates(t, Demand{PartitionRate: perSecond(95)}, 90).model}.roomForNewKey(keyHash(3)), 5.0, rounding)
@@ -88,7 +88,7 @@ func TestChurnFromTodaysRouting(t *testing.T) {
 	}
 	p := withRates(t, Demand{Partitions: 2}, 50, 30, 15, 5)
 	assert.DeepEqual(t, churn(p, keyHash(4)), []float64{0.5, 0.2}, rounding)
-	assert.DeepEqual(t, churn(p, p.isolate(keyHash(2), p.Top[:1])), []float64{0.25, 0.15}, rounding)
+	assert.DeepEqual(t, churn(p, p.isolate(keyHash(2), p.traffic.Top[:1])), []float64{0.25, 0.15}, rounding)
 	assert.DeepEqual(t, churn(p, withoutKeys(2)), []float64{1, 1}, rounding)
 	p = withRates(t, Demand{Partitions: 2, Base: deployedTable(Pinned, 2, 1)}, 50, 30, 15, 5)
 	assert.DeepEqual(t, churn(p, keyHash(2)), []float64{0.25, 0.5}, rounding)
@@ -128,7 +128,7 @@ func TestDescriptionOfTheTraffic(t *testing.T) {
 
 func TestRoutingNeedsNoSchema(t *testing.T) {
 	p := withRates(t, Demand{}, 1)
-	p.Encoding = partition.KeySchema{}.WithCodec(nil)
+	p.traffic.Encoding = partition.KeySchema{}.WithCodec(nil)
 	routing := p.deployable(setup(2, 2, 1, route{0, []int{1}}))
 	key, err := routing.Table[0].Bytes()
 	assert.NilError(t, err)
@@ -145,7 +145,7 @@ func TestPeakOfAScenario(t *testing.T) {
 		var a Advice
 		p := plannerOf(t, Demand{WindowSeconds: window}, input)
 		p.describeTraffic(&a)
-		assert.DeepEqual(t, []any{a.Generated.PeakSeconds, p.Width}, []any{cmp.Or(window, 1), int64(cmp.Or(window, 60) * 1e9)}, rounding)
+		assert.DeepEqual(t, []any{a.Generated.PeakSeconds, p.traffic.Width}, []any{cmp.Or(window, 1), int64(cmp.Or(window, 60) * 1e9)}, rounding)
 		assert.Check(t, doubter{p.model}.doubts("") == nil)
 	}
 }

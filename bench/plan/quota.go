@@ -71,7 +71,7 @@ type throttled struct {
 
 // throttle applies the quotas of an allocation.
 func (l limiter) throttle(a allocation) *throttled {
-	t := &throttled{tenants: l.Tenants(), setup: l.simulatedSetup(a), rates: *a.quotas}
+	t := &throttled{tenants: l.traffic.Tenants(), setup: l.simulatedSetup(a), rates: *a.quotas}
 	t.loads = t.tenants.Under(t.setup, nil)
 	t.Admitted = t.loads.Admit(t.rates)
 	t.partitions = t.with(keyload.EachAlone(a.partitions))
@@ -117,7 +117,7 @@ func (de describer) describeThrottled(out *Proposal, a allocation, t *throttled)
 	others.Noisy = []int{t.tenants.Noisy(t.setup, de.demand.Utilisation)}
 	out.Delay = others.DelayBy(t.Overload, t.setup.SlotsOf)
 	if free := de.notHeldBack(t.Quotas); len(free.Rows) > 0 {
-		out.UnthrottledRate = free.Peak() * de.Scale
+		out.UnthrottledRate = free.Peak() * de.traffic.Scale
 	}
 }
 
@@ -140,7 +140,7 @@ func (t *estimate) notHeldBack(q *metrics.Quotas) keyload.Sample {
 	if len(held) == 0 {
 		return keyload.Sample{}
 	}
-	return t.Only(func(key int) bool { return !held[partition.TenantName(t.Table.Tenant(key))] })
+	return t.traffic.Only(func(key int) bool { return !held[partition.TenantName(t.traffic.Table.Tenant(key))] })
 }
 
 // quotaTolerance is the share by which the rate of a tenant can differ from its quota, and still be at that quota. A full bucket
@@ -251,7 +251,7 @@ func withListed(rates keyload.QuotaRates, tenants []metrics.TenantQuota) keyload
 // saveQuotas adds the quotas of an allocation to a routing, and the partitions of any pools.
 func (l limiter) saveQuotas(routing *deploy.Plan, a allocation) {
 	bucket := func(rate float64) deploy.TenantPlan {
-		q := tenancy.NewQuota(rate, tenancy.DefaultBurst, l.RecordSize)
+		q := tenancy.NewQuota(rate, tenancy.DefaultBurst, l.traffic.RecordSize)
 		return deploy.TenantPlan{Rate: q.Rate, Burst: q.Burst}
 	}
 	pools := map[string]int{} // the partitions by tenant
@@ -277,7 +277,7 @@ func (l limiter) saveQuotas(routing *deploy.Plan, a allocation) {
 		}
 	}
 	// A tenant's rate depends on the partitions of its keys.
-	routing.InventedNames = l.Origin.HasGeneratedKeys() || l.Origin != nil && l.Origin.Traffic.Tenants.Count > 0
+	routing.InventedNames = l.traffic.Origin.HasGeneratedKeys() || l.traffic.Origin != nil && l.traffic.Origin.Traffic.Tenants.Count > 0
 }
 
 // savedQuotas returns the quotas of a routing. A missing one is an error, because that tenant could overload any consumer.

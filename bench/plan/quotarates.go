@@ -7,7 +7,7 @@ type limiter struct{ model }
 
 // quotasOn sizes the quotas for an allocation, and returns what they admit. The traffic must have tenants.
 func (l limiter) quotasOn(a allocation) keyload.Admitted {
-	loads := l.Tenants().Under(l.simulatedSetup(a), nil)
+	loads := l.traffic.Tenants().Under(l.simulatedSetup(a), nil)
 	return loads.Admit(loads.Quotas(l.demand.consumerLimit() / l.demand.ConsumerRate))
 }
 
@@ -18,5 +18,5 @@ func (m model) simulatedSetup(a allocation) keyload.Setup {
 		return keyload.Setup{Routing: m.routing(a), Group: m.group(a)}
 	}
 	a = m.forSimulation(a)
-	return keyload.Setup{Routing: m.Route(a.router(m.Digests), m.unkeyed(a)), Group: m.group(a)}
+	return keyload.Setup{Routing: m.traffic.Route(a.router(m.traffic.Digests), m.unkeyed(a)), Group: m.group(a)}
 }

@@ -18,7 +18,7 @@ func (ro *rollout) beforeGrowth() model {
 	if ro.now == nil {
 		d := *ro.demand
 		d.GrowthPerYear = 0
-		ro.now = new(ro.forSample(ro.Sample, d))
+		ro.now = new(ro.forSample(ro.traffic.Sample, d))
 	}
 	return *ro.now
 }

@@ -215,9 +215,9 @@ func (s simulator) experimentFor(a allocation, seed uint64) *bench.Experiment {
 	if a.overflow != nil {
 		return s.comparison(a, seed)
 	}
-	t := s.AtPeak()
-	if s.Partial { // The table still has the keys that are left out. A copy with fewer records cannot fail.
-		t, _ = s.During(s.worstWindow(a))
+	t := s.traffic.AtPeak()
+	if s.traffic.Partial { // The table still has the keys that are left out. A copy with fewer records cannot fail.
+		t, _ = s.traffic.During(s.worstWindow(a))
 	}
 	records := min(max(simulatedPerConsumer*float64(a.members()), minSimulatedRecords), maxSimulatedRecords)
 	t.Duration = s.demand.timeFor(records)
@@ -230,7 +230,7 @@ func (s simulator) experimentFor(a allocation, seed uint64) *bench.Experiment {
 // keys that router splits, and a longer run or another key set would split other keys. So a plan must run what a comparison of
 // strategies does, and leave the renaming of generated keys to package bench, which takes the mean over several key sets.
 func (s simulator) comparison(a allocation, seed uint64) *bench.Experiment {
-	t := s.Compared(a.partitions, s.demand.ConsumerRate, s.demand.MaxSimulatedRecords)
+	t := s.traffic.Compared(a.partitions, s.demand.ConsumerRate, s.demand.MaxSimulatedRecords)
 	t.Order = ""                    // All rows of a plan judge the order of the key.
 	a.keySet, a.deployed = nil, nil // The router lists no key.
 	period := t.Duration
@@ -271,7 +271,7 @@ func (s simulator) experiment(a allocation, t *traffic.Traffic, seed uint64) *be
 	}
 	e := &bench.Experiment{
 		Traffic: t,
-		Topic:   partition.Topic{Client: s.client, Encoding: s.Encoding, Partitions: a.partitions},
+		Topic:   partition.Topic{Client: s.client, Encoding: s.traffic.Encoding, Partitions: a.partitions},
 		Group: bench.Group{
 			Consumers: a.consumers,
 			Assignor:  d.Assignor,
@@ -282,7 +282,7 @@ func (s simulator) experiment(a allocation, t *traffic.Traffic, seed uint64) *be
 		},
 		PartitionsToday: d.Partitions,
 		Kafka:           polls{s.model}.kafka(a),
-		Peak:            s.WindowOf(t),
+		Peak:            s.traffic.WindowOf(t),
 		Seed:            seed,
 	}
 	s.setStrategy(e, a)

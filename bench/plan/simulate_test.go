@@ -87,11 +87,11 @@ func TestOnlyWholeTracesAreReplayed(t *testing.T) {
 	grown := func(growth float64) *planner {
 		return plannerOf(t, Demand{GrowthPerYear: growth, HorizonYears: 1}, records)
 	}
-	assert.Equal(t, grown(-0.9).PeakRate(), grown(0).PeakRate(), "traffic that shrinks must still fit today")
+	assert.Equal(t, grown(-0.9).traffic.PeakRate(), grown(0).traffic.PeakRate(), "traffic that shrinks must still fit today")
 	for rate, want := range map[float64]bool{4: false, 5: true, 17: true, 19: false} { // The trace has 9/s.
-		assert.Check(t, plannerOf(t, Demand{PeakRate: rate}, records).Replayable() == want, rate)
+		assert.Check(t, plannerOf(t, Demand{PeakRate: rate}, records).traffic.Replayable() == want, rate)
 	}
-	assert.Check(t, !plannerOf(t, Demand{}, withBurst(t)).Replayable())
+	assert.Check(t, !plannerOf(t, Demand{}, withBurst(t)).traffic.Replayable())
 	p := grown(1)
 	e := experimentOf(t, p, keyHash(2))
 	assert.DeepEqual(t, []any{e.Traffic.Speed, e.Peak, e.Warmup}, []any{2.0, 30 * time.Second, time.Duration(0)}, rounding)
@@ -141,7 +141,7 @@ func TestStrategyOfAnAllocation(t *testing.T) {
 	of := func(a allocation) strategy.Strategy { return experimentOf(t, p, a).Strategies[0] }
 	table := func(partitions ...int) salting.Table { return deployedTable("", 4, partitions...).Routing.Table }
 	got := []strategy.Strategy{
-		of(keyHash(4)), of(shareGroup(4, 2)), of(withoutKeys(4)), of(p.isolate(keyHash(4), p.Top[:1])),
+		of(keyHash(4)), of(shareGroup(4, 2)), of(withoutKeys(4)), of(p.isolate(keyHash(4), p.traffic.Top[:1])),
 		of(setup(4, 4, 1, route{0, []int{3}})), of(setup(4, 4, 1, route{0, []int{2, 3}})),
 	}
 	want := []strategy.Strategy{
@@ -186,9 +186,9 @@ func TestWindowOfThreadsAndSalts(t *testing.T) {
 		{setup(6, 3, 1, route{0, []int{0, 2, 4}}), 0}, // 48 against 20
 		{setup(6, 3, 1, route{0, []int{0}}, route{1, []int{2}}), 0},
 	} {
-		assert.Check(t, p.worstWindow(c.a) == p.Windows[c.want], "case %d", i)
+		assert.Check(t, p.worstWindow(c.a) == p.traffic.Windows[c.want], "case %d", i)
 	}
-	run, err := p.During(p.Windows[0])
+	run, err := p.traffic.During(p.traffic.Windows[0])
 	assert.NilError(t, err)
 	assert.Check(t, scalar.EqualWithinRel(float64(run.Keys.Records(1)), 1e9/4, 1e-6)) // The counts do not depend on the rate, and so cannot overflow.
 }

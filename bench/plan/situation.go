@@ -179,8 +179,8 @@ func (a *Advice) layout(m model, n int) (allocation, error) {
 		}
 	}
 	best := a.Plans[0]
-	alloc, err := deployed(routing, n, m.Table)
-	if err := cmp.Or(err, checkDurations(m.Counted, best.Choice, best.Keeps)); err != nil {
+	alloc, err := deployed(routing, n, m.traffic.Table)
+	if err := cmp.Or(err, checkDurations(m.traffic.Counted, best.Choice, best.Keeps)); err != nil {
 		return alloc, err
 	}
 	alloc.fitting = best.Fit.fitting(best.Remedy(), m.demand, n)

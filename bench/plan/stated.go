@@ -90,7 +90,7 @@ func (m model) fewestToKeepUp(ctx context.Context, withConsumers func(int) alloc
 		return nil
 	}
 	// Real keys can suit a size that gives the busiest consumer no fewer partitions, so every size is tried.
-	for n := max(m.demand.Consumers+1, ceil(m.PeakRate()/capacity)); n <= largest.partitions && ctx.Err() == nil; n++ {
+	for n := max(m.demand.Consumers+1, ceil(m.traffic.PeakRate()/capacity)); n <= largest.partitions && ctx.Err() == nil; n++ {
 		a := withConsumers(n)
 		if a.overflow == nil && m.consumerAtLeast(a) > capacity {
 			continue

@@ -126,10 +126,10 @@ func SimulateSurge(ctx context.Context, t *traffic.Traffic, topic partition.Topi
 
 // largestTenant returns nil with fewer than two tenants.
 func (t *estimate) largestTenant() *keyload.TenantPeak {
-	if !t.Table.HasTenants() {
+	if !t.traffic.Table.HasTenants() {
 		return nil
 	}
-	return t.LargestTenant()
+	return t.traffic.LargestTenant()
 }
 
 // reviewTenants returns nil with fewer than two tenants.
@@ -140,7 +140,7 @@ func (tr tenantReviewer) reviewTenants(ctx context.Context, a *Advice, hashed al
 	}
 	r = &TenantReview{
 		Tenants: len(peak.Rates),
-		Largest: HotKey{Key: partition.TenantName(peak.Tenant), Rate: peak.Rate, Share: peak.Rate / tr.PeakRate()},
+		Largest: HotKey{Key: partition.TenantName(peak.Tenant), Rate: peak.Rate, Share: peak.Rate / tr.traffic.PeakRate()},
 	}
 	// The rates are sorted before they are added, because the order of a map would change the last bits of the sum.
 	r.NoTenantShare = max(0, 1-floats.Sum(slices.Sorted(maps.Values(peak.Rates)))/peak.Window.Total())
@@ -169,7 +169,7 @@ func (tr tenantReviewer) compareKeys(ctx context.Context, r *TenantReview, best 
 		return err
 	}
 	r.ByTenant = planned
-	origin := tr.Origin
+	origin := tr.traffic.Origin
 	if origin == nil || origin.Traffic.KeyedBy() != traffic.ByTenant || origin.Traffic.Hot != nil {
 		return nil // The hot keys would be tenants, which say nothing about users.
 	}
@@ -186,14 +186,14 @@ func (tr tenantReviewer) compareKeys(ctx context.Context, r *TenantReview, best 
 func (t *estimate) tenantIsKey() bool {
 	// The names cannot be compared, because the key may be an ID while the tenant is a name. The null key is left out,
 	// because any tenant can have records without a key.
-	keys := t.Table
+	keys := t.traffic.Table
 	seen := map[string]bool{}
 	for key := range keys.Len() {
 		for load := range keys.Tenants(key) {
-			if key != t.Null && seen[load.Tenant] {
+			if key != t.traffic.Null && seen[load.Tenant] {
 				return false
 			}
-			seen[load.Tenant] = seen[load.Tenant] || key != t.Null
+			seen[load.Tenant] = seen[load.Tenant] || key != t.traffic.Null
 		}
 	}
 	return true
@@ -201,15 +201,15 @@ func (t *estimate) tenantIsKey() bool {
 
 func (t *estimate) keying() *Keying {
 	key, rate := t.largestKey()
-	return &Keying{Keys: t.Table.Distinct(), Largest: t.hotKey(key, rate, nil)}
+	return &Keying{Keys: t.traffic.Table.Distinct(), Largest: t.hotKey(key, rate, nil)}
 }
 
 // keyedByTenant returns the traffic with the tenant as its key. A trace keeps its times, because the users of a tenant
 // can have a burst together that none of them has alone. Other traffic has the rates of one window.
 func (t *estimate) keyedByTenant(w *keyload.Window) (_ *traffic.Traffic, err error) {
-	keys := t.Table
-	if t.Counted.Trace == nil {
-		busiest, err := t.During(w)
+	keys := t.traffic.Table
+	if t.traffic.Counted.Trace == nil {
+		busiest, err := t.traffic.During(w)
 		if err != nil {
 			return nil, err
 		}
@@ -230,8 +230,8 @@ func (t *estimate) keyedByTenant(w *keyload.Window) (_ *traffic.Traffic, err err
 			index[load.Tenant] = int32(i)
 		}
 	}
-	merged := &traffic.Traffic{Keys: counter.Table(), Trace: slices.Clone(t.Counted.Trace)}
-	if t.Origin.HasGeneratedKeys() { // The tenants are generated too.
+	merged := &traffic.Traffic{Keys: counter.Table(), Trace: slices.Clone(t.traffic.Counted.Trace)}
+	if t.traffic.Origin.HasGeneratedKeys() { // The tenants are generated too.
 		merged.Origin = new(traffic.Origin)
 	}
 	for i, row := range merged.Trace {
@@ -246,7 +246,7 @@ func (tr tenantReviewer) planFor(ctx context.Context, t *traffic.Traffic, best *
 	d := *tr.demand
 	d.Base = nil // A deployed routing is for the other key.
 	d.Choice = ""
-	if tr.Measured && t.Trace != nil {
+	if tr.traffic.Measured && t.Trace != nil {
 		d.PeakRate = 0
 	}
 	other, err := newPlanner(t, partition.Topic{Client: tr.client}, d)
@@ -281,7 +281,7 @@ func (tr tenantReviewer) overloadingTenant(surged allocation) *keyload.TenantPea
 	if i < 0 {
 		return nil
 	}
-	tenants := tr.Tenants()
+	tenants := tr.traffic.Tenants()
 	return tenants.Peak(tenants.Noisy(tr.simulatedSetup(topics[i]), tr.demand.Utilisation))
 }
 
@@ -289,7 +289,7 @@ func (m model) overloads(a allocation) bool { return m.utilisation(a) > 1+roundi
 
 // surge simulates a surge of the noisy or else the largest tenant with plain hashing, and with each protection.
 func (tr tenantReviewer) surge(ctx context.Context, a allocation, largest *keyload.TenantPeak) (*Surge, error) {
-	if checkDurations(tr.Counted, Quota) != nil { // A surge is there to compare quotas with the other protections.
+	if checkDurations(tr.traffic.Counted, Quota) != nil { // A surge is there to compare quotas with the other protections.
 		return nil, nil
 	}
 	peak := cmp.Or(tr.overloadingTenant(a), largest)
@@ -333,7 +333,7 @@ func (tr tenantReviewer) surgeExperiment(a allocation, s *Surge, t *traffic.Traf
 // protections returns the protections with their sizes for the traffic before a surge. As in a comparison, that is a replay
 // if there can be one, and otherwise the peak of the tenant.
 func (tr tenantReviewer) protections(a allocation, s *Surge, peak *keyload.TenantPeak) (_ []strategy.Strategy, err error) {
-	ordinary := tr.Compared(a.partitions, tr.demand.ConsumerRate, tr.demand.MaxSimulatedRecords)
+	ordinary := tr.traffic.Compared(a.partitions, tr.demand.ConsumerRate, tr.demand.MaxSimulatedRecords)
 	if !ordinary.Replays() {
 		if ordinary, err = tr.surgeTraffic(peak, 1, a.partitions); err != nil {
 			return nil, err
@@ -360,17 +360,19 @@ func hasNoPool(s strategy.Strategy) bool {
 // markGenerated marks the generated keys and tenants in the results of a stress test, whose simulations take them for real
 // ones. rates has the rates of the tenants before the surge.
 func (t *estimate) markGenerated(s *Surge, rates map[string]float64) {
-	if t.Origin == nil {
+	if t.traffic.Origin == nil {
 		return
 	}
 	mark := func(name *partition.Name, invents bool, rank int) {
-		stated := slices.ContainsFunc(t.Origin.Traffic.Hot, func(k traffic.HotKey) bool { return name.Equal(name.Replace(k.Key)) })
+		stated := slices.ContainsFunc(t.traffic.Origin.Traffic.Hot, func(k traffic.HotKey) bool { return name.Equal(name.Replace(k.Key)) })
 		if invents && !stated {
 			*name = name.Generated(rank)
 		}
 	}
 	ranks := ranksOf(rates)
-	markTenant := func(name *partition.Name) { mark(name, t.Origin.Traffic.Tenants.Count > 0, ranks[name.Generated(0)]) }
+	markTenant := func(name *partition.Name) {
+		mark(name, t.traffic.Origin.Traffic.Tenants.Count > 0, ranks[name.Generated(0)])
+	}
 	markQuotas := func(q *metrics.Quotas) {
 		for i := 0; q != nil && i < len(q.Tenants); i++ {
 			markTenant(&q.Tenants[i].Tenant)
@@ -382,10 +384,10 @@ func (t *estimate) markGenerated(s *Surge, rates map[string]float64) {
 		r.NoisyTenants = []partition.Name{s.Tenant}
 		markQuotas(r.Quotas)
 		if r.LargestKey != nil {
-			mark(&r.LargestKey.Key, t.Origin.HasGeneratedKeys(), 1)
+			mark(&r.LargestKey.Key, t.traffic.Origin.HasGeneratedKeys(), 1)
 		}
 		for i := range r.TooLarge {
-			mark(&r.TooLarge[i].Key, t.Origin.HasGeneratedKeys(), i+1)
+			mark(&r.TooLarge[i].Key, t.traffic.Origin.HasGeneratedKeys(), i+1)
 		}
 	}
 }
@@ -403,11 +405,11 @@ func ranksOf(rates map[string]float64) map[partition.Name]int {
 // surgeTraffic returns constant traffic in which a tenant sends factor times its peak rate. It returns nil if the topic
 // would exceed [traffic.MaxRate].
 func (tr tenantReviewer) surgeTraffic(peak *keyload.TenantPeak, factor float64, n int) (*traffic.Traffic, error) {
-	t, err := tr.Surge(peak, factor)
+	t, err := tr.traffic.Surge(peak, factor)
 	if err != nil || t == nil {
 		return nil, err
 	}
-	t.Duration = tr.ComparedTime(n, tr.demand.ConsumerRate, tr.demand.MaxSimulatedRecords)
+	t.Duration = tr.traffic.ComparedTime(n, tr.demand.ConsumerRate, tr.demand.MaxSimulatedRecords)
 	if factor > 1 {
 		t.Duration = tr.surgeLength(t.Rate)
 	}
@@ -435,16 +437,16 @@ func (tr tenantReviewer) surgeFactors(a allocation, peak *keyload.TenantPeak) fu
 	type load struct{ own, all float64 } // the utilisation that the tenant causes, and that all tenants cause
 	var loads []load
 	own, all := make([]float64, a.partitions), make([]float64, a.partitions)
-	partitionsOf := a.router(tr.Digests)
-	for key := range tr.Keys {
-		utilisation, partitions := tr.LoadOf(key, peak.Window).Rate/tr.demand.ConsumerRate, partitionsOf(key)
+	partitionsOf := a.router(tr.traffic.Digests)
+	for key := range tr.traffic.Keys {
+		utilisation, partitions := tr.traffic.LoadOf(key, peak.Window).Rate/tr.demand.ConsumerRate, partitionsOf(key)
 		keyload.Divide(all, partitions, utilisation)
-		for tenant, share := range tr.TenantShares(key) {
+		for tenant, share := range tr.traffic.TenantShares(key) {
 			if tenant != peak.Tenant {
 				continue
 			}
 			keyload.Divide(own, partitions, share*utilisation)
-			if a.hasThreads() && tr.Hashed(key) {
+			if a.hasThreads() && tr.traffic.Hashed(key) {
 				loads = append(loads, load{share * utilisation, utilisation})
 			}
 		}

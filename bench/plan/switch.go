@@ -31,15 +31,15 @@ type rollout struct {
 // splitShare returns the share of all records whose keys have no order under an allocation. For the overflow router,
 // only a simulation can show that.
 func (t *estimate) splitShare(a allocation) float64 {
-	partitionsOf := a.router(t.Digests)
+	partitionsOf := a.router(t.traffic.Digests)
 	listed := a.table != nil || a.fixed != nil
-	return t.Share(func(key int) bool {
+	return t.traffic.Share(func(key int) bool {
 		switch {
 		case a.shared:
 			return true
-		case a.keyless || !t.Digests.Rule(key).Decides():
+		case a.keyless || !t.traffic.Digests.Rule(key).Decides():
 			return a.partitions > 1
-		case a.hasPools() && ofOtherTenants(t.Table, key) > 0:
+		case a.hasPools() && ofOtherTenants(t.traffic.Table, key) > 0:
 			return true
 		}
 		return listed && len(partitionsOf(key)) > 1
@@ -73,7 +73,7 @@ func (ro *rollout) routingCost(to allocation, lag []float64) keyload.Cost {
 	r, from := ro.beforeGrowth(), ro.today()
 	change := keyload.Change{Transit: polls{ro.model}.kafka(from).Transit().Seconds(), Lag: lag}
 	variesByKeySet := func(a allocation) bool { return a.keyless || r.dependsOnKeySet(a) && a.overflow == nil }
-	if !r.Origin.HasGeneratedKeys() || !variesByKeySet(from) {
+	if !r.traffic.Origin.HasGeneratedKeys() || !variesByKeySet(from) {
 		return ro.costUnderOneKeySet(to, change)
 	}
 	if ro.todayByKeySet == nil || !slices.Equal(lag, ro.todayByKeySetLag) {
@@ -95,11 +95,11 @@ func (ro *rollout) costUnderOneKeySet(to allocation, change keyload.Change) keyl
 	} else {
 		from.keySet = nil
 	}
-	today := from.router(r.Digests)
+	today := from.router(r.traffic.Digests)
 	moves := r.moves(from, to)
 	change.From = keyload.Setup{Routing: r.routing(from), Group: r.group(from)}
 	change.To = keyload.Setup{Routing: r.routing(to), Group: r.group(to)}
-	change.Moves = r.Moves(today, from.partitions, moves)
+	change.Moves = r.traffic.Moves(today, from.partitions, moves)
 	if from.overflow != nil { // Today's router levels the partitions.
 		change.From.Routing = keyload.Keyless(from.partitions)
 	}
@@ -107,13 +107,13 @@ func (ro *rollout) costUnderOneKeySet(to allocation, change keyload.Change) keyl
 		change.To.Routing = nil
 		change.Utilisation = r.utilisation(r.typical(to))
 	}
-	if change.Lag != nil || !ro.Replayable() || from.overflow != nil {
-		return r.Switch(change)
+	if change.Lag != nil || !ro.traffic.Replayable() || from.overflow != nil {
+		return r.traffic.Switch(change)
 	}
 	if ro.waiting.ByKey == nil {
-		ro.waiting = r.Backlog(change.From)
+		ro.waiting = r.traffic.Backlog(change.From)
 	}
-	return r.Replayed(change, ro.waiting, moves)
+	return r.traffic.Replayed(change, ro.waiting, moves)
 }
 
 // moves returns a function that reports whether a key has a record on another partition after the change.
@@ -125,18 +125,18 @@ func (t *estimate) moves(from, to allocation) func(key int) bool {
 		hashed.overflow = nil
 		for window, rates := range t.partitionRates(hashed) {
 			movableRate := o.MovableRate(floats.Sum(rates), to.partitions)
-			for _, k := range t.Top {
-				home := to.home(t.Digests, k.Key)[0]
+			for _, k := range t.traffic.Top {
+				home := to.home(t.traffic.Digests, k.Key)[0]
 				if k.Rates[window] > movableRate && rates[home] > o.PartitionRate {
 					diverted[k.Key] = true
 				}
 			}
 		}
 	}
-	before, after := from.router(t.Digests), to.router(t.Digests)
+	before, after := from.router(t.traffic.Digests), to.router(t.traffic.Digests)
 	return func(key int) bool {
 		switch {
-		case from.keyless || !t.Hashed(key): // Without keys today, no key has a partition to leave.
+		case from.keyless || !t.traffic.Hashed(key): // Without keys today, no key has a partition to leave.
 			return false
 		case to.keyless || diverted[key]:
 			return true
@@ -156,10 +156,10 @@ func (p pricer) movedByList(to allocation) float64 {
 		from = p.underKeySet(from, to.keySet.Set)
 	}
 	moves := p.moves(from, to)
-	total, _ := p.Table.Total()
+	total, _ := p.traffic.Table.Total()
 	moved, rest := 0.0, 1.0
-	for _, k := range p.Top {
-		share := float64(p.Table.Records(k.Key)) / float64(total)
+	for _, k := range p.traffic.Top {
+		share := float64(p.traffic.Table.Records(k.Key)) / float64(total)
 		rest -= share
 		if moves(k.Key) {
 			moved += share
@@ -212,5 +212,5 @@ func (ro *rollout) atRisk(partitions int, lag []float64) *metrics.AtRisk {
 	if d.By == placement.Bytes && d.RecordBytes == 0 { // An assumed size gives no limit.
 		rate = 0
 	}
-	return cost.AtRisk(keyload.Refresh(clientlib.Of(ro.Digests.Client()), d.Consumer()), rate)
+	return cost.AtRisk(keyload.Refresh(clientlib.Of(ro.traffic.Digests.Client()), d.Consumer()), rate)
 }

@@ -55,8 +55,8 @@ func (f *Fit) fitting(choice Choice, d *Demand, partitions int) *fitting {
 // fittingFor returns the fitting of a simulation with the group of an allocation. A latency target can lower the limit.
 func (s space) fittingFor(choice Choice, a allocation) fitting {
 	limit := min(s.demand.consumerLimit(), s.ceiling*s.demand.ConsumerRate)
-	fit := Fit{LimitShare: limit / s.PeakRate(), Consumers: a.consumers, Threads: a.threads, AtLeast: s.fewestTreated}
-	f := fitting{Fit: fit, choice: choice, capacityShare: s.demand.ConsumerRate / s.PeakRate()}
+	fit := Fit{LimitShare: limit / s.traffic.PeakRate(), Consumers: a.consumers, Threads: a.threads, AtLeast: s.fewestTreated}
+	f := fitting{Fit: fit, choice: choice, capacityShare: s.demand.ConsumerRate / s.traffic.PeakRate()}
 	if !s.demand.leavesOpen(a) {
 		f.owners = s.owners(a)
 		return f
@@ -75,7 +75,7 @@ func (s space) fittings(choice Choice, a allocation) []fitting {
 	f := s.fittingFor(choice, a)
 	list := []fitting{f}
 	// If the table leaves a partition above its write limit, the partitions take the place of the consumers.
-	written := s.demand.writeLimit() / s.PeakRate()
+	written := s.demand.writeLimit() / s.traffic.PeakRate()
 	if written < f.LimitShare*float64(f.Threads) && s.written(s.draft(a, f)) > s.demand.writeLimit() {
 		f.Consumers, f.owners, f.forWrites = a.partitions, a.eachPartition(), true
 		f.Threads = ceil(written / f.LimitShare)
@@ -84,7 +84,7 @@ func (s space) fittings(choice Choice, a allocation) []fitting {
 	}
 	// A scenario can name its hot keys. Unlike a table that is fitted to generated keys, one for those alone can be
 	// deployed, so it comes first at the same cost.
-	if s.dependsOnKeySet(a) && !s.isGenerated(s.Top[0].Key) {
+	if s.dependsOnKeySet(a) && !s.isGenerated(s.traffic.Top[0].Key) {
 		f.onlyReal = true
 		list = slices.Insert(list, 0, f)
 	}
@@ -106,7 +106,7 @@ func (s space) draft(a allocation, f fitting) allocation {
 }
 
 func (s space) fitTo(peaks traffic.Peaks, a allocation, f fitting) allocation {
-	keys := s.Top
+	keys := s.traffic.Top
 	if f.onlyReal {
 		peaks, keys = s.realPeaks()
 	} else if s.dependsOnKeySet(a) {
@@ -122,7 +122,7 @@ func (s space) fitTo(peaks traffic.Peaks, a allocation, f fitting) allocation {
 
 // routes returns the table for the keys of some peaks, which an allocation hashes.
 func (t *estimate) routes(f fitting, peaks *traffic.Peaks, keys []keyload.TopKey, hashed allocation) (routes []route) {
-	home := func(rank int) int { return hashed.home(t.Digests, keys[rank].Key)[0] }
+	home := func(rank int) int { return hashed.home(t.traffic.Digests, keys[rank].Key)[0] }
 	fit := sizing.NewFit(peaks, home, f.owners, f.Threads)
 	fit.AtLeast, fit.AtMost = max(0, f.AtLeast), f.atMost
 	fit.Capacity = f.capacityShare * peaks.Total
@@ -143,7 +143,7 @@ func (t *estimate) routes(f fitting, peaks *traffic.Peaks, keys []keyload.TopKey
 // counts as even.
 func (t *estimate) realPeaks() (peaks traffic.Peaks, keys []keyload.TopKey) {
 	peaks.Total = t.largest.Total
-	for rank, k := range t.Top[:min(len(t.Top), keyload.LargeKeys)] {
+	for rank, k := range t.traffic.Top[:min(len(t.traffic.Top), keyload.LargeKeys)] {
 		if !t.isGenerated(k.Key) {
 			keys = append(keys, k)
 			peaks.Keys = append(peaks.Keys, t.largest.Keys[rank])
@@ -153,7 +153,7 @@ func (t *estimate) realPeaks() (peaks traffic.Peaks, keys []keyload.TopKey) {
 		for w, total := range t.largest.Totals {
 			rates := make([]float64, n)
 			for _, k := range keys {
-				rates[t.Digests.PlaceKey(k.Key, n)] += k.Rates[w]
+				rates[t.traffic.Digests.PlaceKey(k.Key, n)] += k.Rates[w]
 			}
 			floats.AddConst((total-floats.Sum(rates))/float64(n), rates)
 			byWindow = append(byWindow, rates)

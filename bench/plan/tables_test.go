@@ -75,7 +75,7 @@ func TestPlanHasTheTableOfASimulation(t *testing.T) {
 			})
 			assert.NilError(t, err)
 			for key := range input.Keys.Len() {
-				got, want := c.router(p.Digests)(key), w.routes[string(input.Keys.Key(key))]
+				got, want := c.router(p.traffic.Digests)(key), w.routes[string(input.Keys.Key(key))]
 				assert.Assert(t, slices.Equal(got, want), "seed %d, %s on %s: key %d has %v, not %v", seed, choice, sizeOf(c), key, got, want)
 			}
 		}
@@ -93,7 +93,7 @@ func TestTableHoldsInAllWindows(t *testing.T) {
 			assert.DeepEqual(t, p.utilisation(p.draft(keyHash(4), p.fittingFor(choice, keyHash(4)))), 1.0, rounding)
 			assert.DeepEqual(t, p.utilisation(*tableOf(p, choice, keyHash(4))), 0.6, rounding)
 		}
-		isolated := p.isolate(keyHash(2), p.Top[:1])
+		isolated := p.isolate(keyHash(2), p.traffic.Top[:1])
 		worst := p.largest.Worst(map[int][]int{0: {0}}, true, []int{0, 1}, nil)
 		assert.DeepEqual(t, []float64{worst.Busiest, p.busiestConsumer(isolated)}, []float64{150, 150}, rounding)
 	}

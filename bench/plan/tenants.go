@@ -32,7 +32,7 @@ type pool struct {
 
 // tenantPools gives each large tenant a pool, in order of name. The limit is the rate that one partition may receive.
 func (r ranker) tenantPools(limit float64) *poolSet {
-	keys, indexes := r.Table, map[string]int{}
+	keys, indexes := r.traffic.Table, map[string]int{}
 	tenantOf := make([]int, keys.Len())
 	for key := range tenantOf {
 		if _, known := indexes[keys.Tenant(key)]; !known {
@@ -41,7 +41,7 @@ func (r ranker) tenantPools(limit float64) *poolSet {
 		tenantOf[key] = indexes[keys.Tenant(key)]
 	}
 	// Each tenant is judged at its own peak, which need not be that of the topic.
-	peaks := r.GroupPeaks(len(indexes), func(key int) int { return tenantOf[key] })
+	peaks := r.traffic.GroupPeaks(len(indexes), func(key int) int { return tenantOf[key] })
 	t := &poolSet{pools: []*pool{{}}}
 	byTenant := slices.Repeat(t.pools, len(indexes))
 	for _, name := range slices.Sorted(maps.Keys(indexes)) {
@@ -49,12 +49,12 @@ func (r ranker) tenantPools(limit float64) *poolSet {
 			continue
 		}
 		i := indexes[name]
-		if sizing.NeedsPool(peaks[i]*r.Scale*(1+roundingSlack), limit) {
+		if sizing.NeedsPool(peaks[i]*r.traffic.Scale*(1+roundingSlack), limit) {
 			byTenant[i] = &pool{tenant: name}
 			t.pools = append(t.pools, byTenant[i])
 		}
 		byTenant[i].tenants++
-		byTenant[i].peak = max(byTenant[i].peak, peaks[i]*r.Scale)
+		byTenant[i].peak = max(byTenant[i].peak, peaks[i]*r.traffic.Scale)
 	}
 	for _, tenant := range tenantOf {
 		t.poolOf = append(t.poolOf, byTenant[tenant])
@@ -127,7 +127,7 @@ func (r ranker) poolLimit(threads int) float64 {
 // size returns the cheapest of the counts at which the pool has room for its quotas, or nil.
 func (o *pool) size(ctx context.Context, whole ranker, limit float64, counts []int, poolOf []*pool) (best *candidate) {
 	// The pool gets an estimate of its own, because its worst windows can be others than those of the topic.
-	s := whole.Only(func(key int) bool { return poolOf[key] == o })
+	s := whole.traffic.Only(func(key int) bool { return poolOf[key] == o })
 	if len(counts) == 0 {
 		return nil
 	} else if len(s.Rows) == 0 {
@@ -137,7 +137,7 @@ func (o *pool) size(ctx context.Context, whole ranker, limit float64, counts []i
 	alone.Partitions = 0
 	alone.MaxThreads = alone.threadsToday()
 	keyLimit := whole.poolLimit(1)
-	r := newRanker(whole.withEstimate(newEstimate(s, whole.Scale, keyLimit, alone.MaxKeySets), alone))
+	r := newRanker(whole.withEstimate(newEstimate(s, whole.traffic.Scale, keyLimit, alone.MaxKeySets), alone))
 	r.isNew = false                                             // Each partition of a pool has its own consumer, so there is no group to select.
 	usable := limit / strategy.TenantRoom * (1 + roundingSlack) // Every tenant can then grow within its quota.
 	for _, n := range counts {

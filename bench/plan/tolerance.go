@@ -37,11 +37,11 @@ func (m model) withinError(a allocation) bool {
 	if m.inBytes != nil && m.written(a) > d.writeLimit()*(1+weights.maxSamplingError) {
 		return false
 	}
-	if !a.hasThreads() || len(m.Top) == 0 {
+	if !a.hasThreads() || len(m.traffic.Top) == 0 {
 		return true
 	}
 	// With threads, the consumer may have room while the thread of the largest key has none.
-	largest := m.LoadOf(m.Top[0].Key, m.Windows[floats.MaxIdx(m.Top[0].Rates)])
+	largest := m.traffic.LoadOf(m.traffic.Top[0].Key, m.traffic.Windows[floats.MaxIdx(m.traffic.Top[0].Rates)])
 	return nearLimit(m.busiestKey(a), largest.Variance, d.consumerLimit())
 }
 
@@ -52,15 +52,15 @@ func (m model) busiestVariance(a allocation, o owners) float64 {
 	var owner int
 	for i, rates := range m.partitionRates(a) {
 		if sums := keyload.ByOwner(rates, o); floats.Max(sums) >= highest {
-			w, owner, highest = m.Windows[i], floats.MaxIdx(sums), floats.Max(sums)
+			w, owner, highest = m.traffic.Windows[i], floats.MaxIdx(sums), floats.Max(sums)
 		}
 	}
-	variances, partitionsOf := make([]float64, a.partitions), a.router(m.Digests)
-	for key := range m.Keys {
-		keyload.Divide(variances, partitionsOf(key), m.LoadOf(key, w).Variance)
+	variances, partitionsOf := make([]float64, a.partitions), a.router(m.traffic.Digests)
+	for key := range m.traffic.Keys {
+		keyload.Divide(variances, partitionsOf(key), m.traffic.LoadOf(key, w).Variance)
 	}
 	variance := keyload.ByOwner(variances, o)[owner]
-	if m.Measured {
+	if m.traffic.Measured {
 		return variance
 	}
 	// The total rate is given, so only the shares vary. For a part X with the share s of a total T, the

@@ -93,10 +93,10 @@ func newRandomDraws() randomDraws {
 // newTrials fixes everything that is random. If each candidate had its own draws, the cheapest of thousands would be the
 // luckiest. In simulation this is known as common random numbers.
 func (t *estimate) newTrials() *trials {
-	tr := &trials{estimate: t, randomDraws: sharedDraws(), stable: t.StableKeys()}
+	tr := &trials{estimate: t, randomDraws: sharedDraws(), stable: t.traffic.StableKeys()}
 	for id, lasts := range tr.lasts {
 		switch {
-		case id >= len(t.Top): // The null key has no name to change.
+		case id >= len(t.traffic.Top): // The null key has no name to change.
 			lasts = inAllTrials
 		case tr.stable == nil:
 			// Nothing shows whether the hot keys last, so both readings count equally. A table that works only for
@@ -111,10 +111,10 @@ func (t *estimate) newTrials() *trials {
 	// How unevenly hashing spreads small keys follows from the sum of their squared rates; see newPlacement. Records
 	// that the client does not hash are spread evenly, and add nothing.
 	var steadySquares, steadyCubes float64
-	for key, l := range t.Steady {
+	for key, l := range t.traffic.Steady {
 		switch {
-		case !t.Digests.Rule(key).Decides():
-		case t.Origin.HasGeneratedKeys() && t.Sampled != nil:
+		case !t.traffic.Digests.Rule(key).Decides():
+		case t.traffic.Origin.HasGeneratedKeys() && t.traffic.Sampled != nil:
 			// The key stands for several of its own size, which are hashed one by one.
 			own := l.Rate - l.Unseen
 			steadySquares += l.Rate * own
@@ -125,7 +125,7 @@ func (t *estimate) newTrials() *trials {
 		}
 	}
 	random := rand.New(new(tr.source))
-	for _, w := range t.Windows[:min(len(t.Windows), weights.trialWindows)] {
+	for _, w := range t.traffic.Windows[:min(len(t.traffic.Windows), weights.trialWindows)] {
 		tw := t.newTrialWindow(w, steadySquares, steadyCubes)
 		tw.noise = highestOfNormals(random, w.Repeats)
 		tr.windows = append(tr.windows, tw)
@@ -166,23 +166,23 @@ func (t *estimate) newTrialWindow(w *keyload.Window, steadySquares, steadyCubes 
 		tw.dispersion = w.Sum.Variance / w.Total()
 	}
 	for _, k := range w.Bursty {
-		if t.Digests.Rule(k.Key).Decides() {
+		if t.traffic.Digests.Rule(k.Key).Decides() {
 			tw.squares += square(k.Rate)
 			tw.cubes += cube(k.Rate)
 		}
 	}
-	for id, k := range t.Top {
-		tw.keys = append(tw.keys, trialKey{id: id, key: k.Key, rate: t.LoadOf(k.Key, w).Rate})
+	for id, k := range t.traffic.Top {
+		tw.keys = append(tw.keys, trialKey{id: id, key: k.Key, rate: t.traffic.LoadOf(k.Key, w).Rate})
 	}
-	if t.HashesNull() {
-		tw.keys = append(tw.keys, trialKey{id: len(t.Top), key: t.Null, rate: t.LoadOf(t.Null, w).Rate})
+	if t.traffic.HashesNull() {
+		tw.keys = append(tw.keys, trialKey{id: len(t.traffic.Top), key: t.traffic.Null, rate: t.traffic.LoadOf(t.traffic.Null, w).Rate})
 	}
 	// Each window selects its own largest keys, because a key that is large in a burst may be absent from the others.
 	tw.keys = slices.DeleteFunc(tw.keys, func(k trialKey) bool { return k.rate == 0 })
 	slices.SortStableFunc(tw.keys, func(a, b trialKey) int { return cmp.Compare(b.rate, a.rate) })
 	// A description can have a few hundred equal keys, whose whole numbers on a partition decide what a count carries. So if
 	// all generated keys are at hand, all are placed.
-	if !t.Origin.HasGeneratedKeys() || t.Keys > keyload.TopKeys {
+	if !t.traffic.Origin.HasGeneratedKeys() || t.traffic.Keys > keyload.TopKeys {
 		tw.keys = tw.keys[:min(len(tw.keys), weights.trialKeys)]
 	}
 	// The selected keys are placed one by one, so they must not count in the rest too.
@@ -192,7 +192,7 @@ func (t *estimate) newTrialWindow(w *keyload.Window, steadySquares, steadyCubes 
 		tw.cubes -= cube(k.rate)
 	}
 	tw.squares = max(0, tw.squares) // Rounding can leave less.
-	if !t.Origin.HasGeneratedKeys() {
+	if !t.traffic.Origin.HasGeneratedKeys() {
 		tw.cubes = 0
 	}
 	tw.cubes = min(max(0, tw.cubes), math.Pow(tw.squares, 1.5)) // One key has the most, and rounding could give more.
@@ -256,7 +256,7 @@ func (tr *trials) peaks(a allocation, consumers owners, renames renaming, count 
 			if a.overflow != nil {
 				// The router evens out the noise as it does any other load. Only that of the load which must stay remains.
 				floats.SubTo(staying, loads.rates, loads.movable)
-				loads.divert(a.overflow, tr.Width)
+				loads.divert(a.overflow, tr.traffic.Width)
 				if floats.Max(loads.rates) > thread && floats.Max(loads.keyRates(staying)) > thread {
 					peaks[trial] = math.Inf(1)
 					continue
@@ -301,15 +301,15 @@ func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares 
 		// Without keys, there is nothing to place and no luck of the hash: all load is even.
 		w = trialWindow{rest: w.total}
 	}
-	partitionsOf, lists := a.router(tr.Digests), tr.lists(a)
+	partitionsOf, lists := a.router(tr.traffic.Digests), tr.lists(a)
 	// A table is sized for all large keys, also those that it leaves where they hash. Those keep their names when the listed
 	// keys do, or the table would be judged against neighbours that it never saw. But isolation cannot move such a key, nor can
 	// pins for the real keys alone, so they would depend on where the generated keys happen to hash.
 	placedByTable := 0
 	hasList := a.table != nil || a.isolation != nil
 	fitsPins := a.fitting != nil && a.fitting.choice == Pinned
-	if a.salts() || fitsPins || hasList && !tr.Origin.HasGeneratedKeys() {
-		placedByTable = min(sizing.Large(tr.largest, a.partitions), len(tr.Top))
+	if a.salts() || fitsPins || hasList && !tr.traffic.Origin.HasGeneratedKeys() {
+		placedByTable = min(sizing.Large(tr.largest, a.partitions), len(tr.traffic.Top))
 	}
 	uniform := tr.isUniform(a.partitions)
 	p.keys = make([]placedKey, 0, len(w.keys))
@@ -322,9 +322,9 @@ func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares 
 		case renames == unlistedKeys && listed:
 			placed.keepsName = inAllTrials
 		}
-		if a.overflow != nil && k.key != tr.Null && k.rate > a.overflow.MovableRate(w.total, a.partitions) {
+		if a.overflow != nil && k.key != tr.traffic.Null && k.rate > a.overflow.MovableRate(w.total, a.partitions) {
 			// The router takes as long to notice a burst on any count, so only the group must allow for that time.
-			placed.sudden = tr.IsBursty(k.key) && renames != unlistedKeys
+			placed.sudden = tr.traffic.IsBursty(k.key) && renames != unlistedKeys
 			p.large = append(p.large, placed)
 		}
 		p.keys = append(p.keys, placed)
@@ -439,7 +439,7 @@ func (tr *trials) busiest(rates []float64, w trialWindow, trial int) (highest fl
 		// consumer's share of it varies, which gives the binomial factor 1 − share.
 		deviation := math.Sqrt(w.dispersion * rate * max(0, 1-rate/w.total))
 		// In a measured trace, the noise is real. In a sample that was scaled up, most of it comes from the sampling.
-		if !tr.Measured {
+		if !tr.traffic.Measured {
 			deviation = min(deviation, weights.maxSamplingError*rate)
 		}
 		highest = max(highest, rate+deviation*z)

@@ -40,7 +40,7 @@ func TestKeysKeepTheirNames(t *testing.T) {
 	assert.DeepEqual(t, kept(tr.keepsName[1]), 0.0, rounding)
 
 	stable := func(calm, busy []float64) []bool {
-		return plannerOf(t, Demand{}, byMinute(t, calm, calm, busy, busy, calm, calm)).StableKeys()
+		return plannerOf(t, Demand{}, byMinute(t, calm, calm, busy, busy, calm, calm)).traffic.StableKeys()
 	}
 	assert.DeepEqual(t, stable([]float64{80, 10, 10}, []float64{60, 21, 19}), []bool{true, false, true})
 	assert.DeepEqual(t, stable([]float64{8, 2}, []float64{40, 10}), []bool{true, true}) // All traffic rises alike.
@@ -68,7 +68,7 @@ func TestTrialPlacesOnlyTheLargestKeys(t *testing.T) {
 	w = plannerOf(t, Demand{PeakRate: 9}, listOf(t, entry{key: keyAt(0), records: 9})).trials().windows[0]
 	assert.DeepEqual(t, []float64{w.squares, w.dispersion}, []float64{72, 2}, rounding)
 	p = plannerOf(t, Demand{}, withBurst(t))
-	w = p.newTrialWindow(p.Windows[0], 11*660*660, 0)
+	w = p.newTrialWindow(p.traffic.Windows[0], 11*660*660, 0)
 	assert.DeepEqual(t, w.keys, []trialKey{{1, 2, 5}, {0, 1, 3}, {2, 0, 1}}, rounding)
 	assert.DeepEqual(t, w.squares, float64(11-3*3-1), rounding)
 	assert.Equal(t, len(p.trials().windows[1].keys), 2)
@@ -86,10 +86,10 @@ func TestSmallKeysAreNearlyNormal(t *testing.T) {
 }
 
 func TestNoiseOfAnotherSample(t *testing.T) {
-	tr := &trials{estimate: &estimate{Traffic: new(keyload.Traffic)}, randomDraws: randomDraws{hashes: [][]uint32{{0, 1}}}}
+	tr := &trials{estimate: &estimate{traffic: new(keyload.Traffic)}, randomDraws: randomDraws{hashes: [][]uint32{{0, 1}}}}
 	w := trialWindow{total: 1, dispersion: 0.25, noise: []float64{9, -1, 4}}
 	assert.DeepEqual(t, tr.busiest([]float64{0.8, 0.2}, w, 0), 0.8*(1-0.08), rounding)
-	tr.Measured = true // Both rates have a deviation of √(0.25 × 0.8 × 0.2) = 0.2.
+	tr.traffic.Measured = true // Both rates have a deviation of √(0.25 × 0.8 × 0.2) = 0.2.
 	assert.DeepEqual(t, tr.busiest([]float64{0.8, 0.2}, w, 0), 0.2+4*0.2, rounding)
 }
 
@@ -122,10 +122,10 @@ func TestTrialsAgreeWithTheModel(t *testing.T) {
 		}
 		for _, a := range []allocation{
 			keyHash(5), withGroup(7, 3), withoutKeys(4), setup(6, 4, 1, route{0, []int{1, 2, 5}}, route{2, []int{1}}),
-			p.isolate(keyHash(3), p.Top[:1]),
+			p.isolate(keyHash(3), p.traffic.Top[:1]),
 		} {
 			got := tr.allPeaks(a, p.owners(a), anyKey, 1)[0]
-			want := p.Balance(p.routing(a), p.owners(a).group()).Utilisation
+			want := p.traffic.Balance(p.routing(a), p.owners(a).group()).Utilisation
 			assert.Check(t, scalar.EqualWithinRel(got, want, 1e-6), "on %d partitions: got %v, want %v", a.partitions, got, want)
 		}
 	}

@@ -17,14 +17,14 @@ type unfitOptions struct {
 
 // hotKeyDecides returns Advice.HotKeyDecides.
 func (u unfitOptions) hotKeyDecides(best *remedy) bool {
-	if len(u.HotKeys()) == 0 || best.choice.LimitsTenants() {
+	if len(u.traffic.HotKeys()) == 0 || best.choice.LimitsTenants() {
 		return false
 	}
 	// From half of the target, a key must have fewer neighbours than an ordinary key, and so sets the partition count. With
 	// a lower share, plans that only add consumers would show options that nobody needs.
 	const largeShare = 0.5
 	d := u.demand
-	if u.Top[0].Peak >= largeShare*d.partitionLimit() || best.choice.treatsHotKeys() {
+	if u.traffic.Top[0].Peak >= largeShare*d.partitionLimit() || best.choice.treatsHotKeys() {
 		return true
 	}
 	// Smaller keys decide if a topic must grow although it would be large enough for even load, or if a new one needs many

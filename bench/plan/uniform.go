@@ -18,15 +18,15 @@ import (
 
 // isUniform reports whether the client places keys on n partitions as a uniform random hash could.
 func (t *estimate) isUniform(n int) bool {
-	if !t.Digests.Client().IsFunc() || n <= 1 {
+	if !t.traffic.Digests.Client().IsFunc() || n <= 1 {
 		return true
 	}
 	if known, ok := t.uniform.Load(n); ok {
 		return known.(bool)
 	}
 	uniform := stats.LooksRandom(t.keyCounts(n))
-	if uniform && t.Origin.HasGeneratedKeys() && len(t.Top) > 0 {
-		counts := t.countRenamed(t.Top[0].Key, n)
+	if uniform && t.traffic.Origin.HasGeneratedKeys() && len(t.traffic.Top) > 0 {
+		counts := t.countRenamed(t.traffic.Top[0].Key, n)
 		uniform = counts != nil && stats.LooksRandom(counts)
 	}
 	t.uniform.Store(n, uniform)
@@ -36,8 +36,8 @@ func (t *estimate) isUniform(n int) bool {
 // keyCounts returns the number of keys on each of n partitions.
 func (t *estimate) keyCounts(n int) []int64 {
 	counts := make([]int64, n)
-	for key := range t.Digests.Len() {
-		if p, ok := t.Digests.PlaceKey(key, n).Partition(); ok {
+	for key := range t.traffic.Digests.Len() {
+		if p, ok := t.traffic.Digests.PlaceKey(key, n).Partition(); ok {
 			counts[p]++
 		}
 	}
@@ -50,7 +50,7 @@ func (t *estimate) weakHash(n int) []finding.Finding {
 		return nil
 	}
 	counts := t.keyCounts(n)
-	even := math.Ceil(float64(t.Keys) / float64(n))
+	even := math.Ceil(float64(t.traffic.Keys) / float64(n))
 	if imbalance := float64(slices.Max(counts)) / even; imbalance > metrics.UnevenImbalance {
 		return []finding.Finding{{Code: finding.WeakHash, Partitions: n, Value: imbalance}}
 	}
@@ -76,8 +76,8 @@ func (t *estimate) countRenamed(key, n int) []int64 {
 	counts := make([]int64, n)
 	var name []byte
 	for i := range perPartition * n {
-		name = keysets.Rename(name[:0], t.Table.Key(key), 0, i)
-		counts[t.Digests.Client().Place(name, n)]++
+		name = keysets.Rename(name[:0], t.traffic.Table.Key(key), 0, i)
+		counts[t.traffic.Digests.Client().Place(name, n)]++
 	}
 	return counts
 }
@@ -99,14 +99,14 @@ func (t *estimate) bias(a allocation) *bias {
 	const sampled = 1024
 	lists := t.lists(a)
 	for i := range sampled {
-		key := int(routers.Draw(searchSeed, 0, 0, i) % uint64(t.Keys))
-		if t.Routable(key) && !lists(key) {
-			b.homes = append(b.homes, a.home(t.Digests, key)...)
+		key := int(routers.Draw(searchSeed, 0, 0, i) % uint64(t.traffic.Keys))
+		if t.traffic.Routable(key) && !lists(key) {
+			b.homes = append(b.homes, a.home(t.traffic.Digests, key)...)
 		}
 	}
 	if b.homes == nil { // Every key is listed, so a new name goes where the function would put a listed one.
-		for _, k := range t.Top {
-			b.homes = append(b.homes, a.home(t.Digests, k.Key)...)
+		for _, k := range t.traffic.Top {
+			b.homes = append(b.homes, a.home(t.traffic.Digests, k.Key)...)
 		}
 	}
 	return b

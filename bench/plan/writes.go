@@ -162,7 +162,7 @@ func (ws writeSizer) sizeForWrites(ctx context.Context, given Demand, assumedKey
 	const noticeable = 0.05
 	key, utilisation, _ := ws.largestKeyLoad()
 	if utilisation >= noticeable && !assumedKeys {
-		w.LargestKey, w.KeyUtilisation = new(ws.hotKey(key, slices.Max(ws.Rates(key)), nil)), utilisation
+		w.LargestKey, w.KeyUtilisation = new(ws.hotKey(key, slices.Max(ws.traffic.Rates(key)), nil)), utilisation
 	}
 	switch {
 	case utilisation >= weights.fullKey:
@@ -199,7 +199,7 @@ func (ws writeSizer) sizeForWrites(ctx context.Context, given Demand, assumedKey
 	w.Window = a.Window
 	w.Assumptions = slices.DeleteFunc(slices.Concat(assumer{ws.model}.assumedOfTopic(given, a), assumer{ws.model}.assumedOfTraffic(given, a)),
 		func(a finding.Assumption) bool { return a.Setting == finding.RecordSize }) // It only gives the time for a record.
-	w.AddFindings(slices.Concat(doubter{ws.model}.inputFindings(a.Plans[0]), ws.SuspectKey(), doubter{ws.model}.doubts(""))...)
+	w.AddFindings(slices.Concat(doubter{ws.model}.inputFindings(a.Plans[0]), ws.traffic.SuspectKey(), doubter{ws.model}.doubts(""))...)
 	return w, nil
 }
 
