@@ -10,7 +10,6 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/testsupport/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/study"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -22,7 +21,7 @@ consumers: {service: {rate: 600/s, distribution: exponential}}
 `
 
 func TestInvalidNoisyTenants(t *testing.T) {
-	_, err := study.Tabulate(t.Context(), bench.Runner{}, read(t, tenantScenario+"noisyTenants: [tenant-99]"))
+	_, err := scenario.RunCases(t.Context(), bench.Runner{}, read(t, tenantScenario+"noisyTenants: [tenant-99]").Cases())
 	unknown := finding.Finding{Code: finding.UnknownName, Severity: finding.Blocker, Name: partition.TenantName("tenant-99")}
 	assert.ErrorIs(t, err, unknown)
 
