@@ -105,16 +105,7 @@ func writeParquet(tb testing.TB, all []testRecord) string {
 	for i := range all {
 		records = append(records, record{Partition: int32(all[i].partition), Key: &all[i].key, Bytes: all[i].bytes})
 	}
-	var b bytes.Buffer
-	w := parquet.NewGenericWriter[record](&b, parquet.MaxRowsPerRowGroup(500), parquet.PageBufferSize(512),
-		parquet.Compression(&parquet.Snappy))
-	if _, err := w.Write(records); err != nil {
-		tb.Fatal(err)
-	}
-	if err := w.Close(); err != nil {
-		tb.Fatal(err)
-	}
-	return b.String()
+	return parquetOf(tb, records, parquet.MaxRowsPerRowGroup(500), parquet.PageBufferSize(512), parquet.Compression(&parquet.Snappy))
 }
 
 var keyedFormats = []Format{

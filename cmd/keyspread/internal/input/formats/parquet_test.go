@@ -20,13 +20,15 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
-// parquetOf writes rows to a file in memory.
+// parquetOf writes rows to a file in memory. Parquet's generic writer would be compiled again for each type of row.
 func parquetOf[T any](tb testing.TB, rows []T, options ...parquet.WriterOption) string {
 	tb.Helper()
 	var b bytes.Buffer
-	w := parquet.NewGenericWriter[T](&b, options...)
-	if _, err := w.Write(rows); err != nil {
-		tb.Fatal(err)
+	w := parquet.NewWriter(&b, append(options, parquet.SchemaOf(new(T)))...)
+	for _, row := range rows {
+		if err := w.Write(row); err != nil {
+			tb.Fatal(err)
+		}
 	}
 	if err := w.Close(); err != nil {
 		tb.Fatal(err)

@@ -1,14 +1,12 @@
 package formats
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/deprecated"
 	"gotest.tools/v3/assert"
 
@@ -176,9 +174,8 @@ func TestTimesOfSpark(t *testing.T) {
 		Seen deprecated.Int96 `parquet:"seen"`
 	}
 	// The Julian day 2,451,545 is 2000-01-01, and 2³² ns are 4.29 s.
-	var file bytes.Buffer
-	assert.NilError(t, parquet.Write(&file, []record{{"a", deprecated.Int96{0, 1, 2_451_545}}, {"a", deprecated.Int96{0, 20, 2_451_545}}}))
-	got, _ := timeOf(file.String(), Options{})
+	file := parquetOf(t, []record{{"a", deprecated.Int96{0, 1, 2_451_545}}, {"a", deprecated.Int96{0, 20, 2_451_545}}})
+	got, _ := timeOf(file, Options{})
 	assert.Equal(t, got, "2000-01-01 00:00:04")
 }
 
