@@ -300,6 +300,35 @@ func TestStoreOutageFailClosed(t *testing.T) {
 	assert.Equal(t, len(c.deadLetters()), 0)
 }
 
+// A namelessStore fails only when it is asked for its identity.
+type namelessStore struct {
+	*testStore
+	silent atomic.Bool
+}
+
+func (s *namelessStore) Identity(ctx context.Context) (string, error) {
+	if s.silent.Load() {
+		return "", errRefused
+	}
+	return dedup.Identity(ctx, s.testStore)
+}
+
+// Without the name of the store in a dead letter, redrive could not refuse another store.
+func TestDeadLetterWaitsForTheNameOfTheStore(t *testing.T) {
+	t.Parallel()
+	c, store := newCluster(t, 1), &namelessStore{testStore: newStore(t)}
+	c.produce(0, "bad")
+	c.start(c.config(atLeastOnce(store, func(context.Context, consumer.Record) error {
+		store.silent.Store(true)
+		return errBusy
+	})))
+	c.awaitWaits(errRefused, 3)
+	assert.Equal(t, len(c.deadLetters()), 0)
+	store.silent.Store(false)
+	c.awaitCommit(0, 1)
+	assert.Assert(t, c.deadLetters()[0].Store != "")
+}
+
 // The store fails between the effect and its completion. The duplicate arrives after the lease.
 func TestCompletionOutlastsAnOutage(t *testing.T) {
 	t.Parallel()

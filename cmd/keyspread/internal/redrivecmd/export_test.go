@@ -25,6 +25,9 @@ func (s watchedStore) Claim(ctx context.Context, key dedup.Key, now dedup.Time) 
 	return s.Store.Claim(ctx, key, now)
 }
 
+// DiscardWrites prepares the store for a dry run.
+func (s *Store) DiscardWrites() { s.discardWrites() }
+
 // RunWith is like Run with a store and a schema that are already open.
 func (o *RunRequest) RunWith(ctx context.Context, options RunOptions) (*Result, error) {
 	return o.runWith(ctx, options)

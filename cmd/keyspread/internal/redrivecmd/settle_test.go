@@ -145,6 +145,33 @@ func TestSettleChecksBeforeItWrites(t *testing.T) {
 	}
 }
 
+func TestDryRunOfASettlementHasItsResult(t *testing.T) {
+	f := newFixture(t)
+	for _, payment := range []string{"new", "applied", "expired"} {
+		f.fail(payment)
+	}
+	f.complete("applied")
+	longAgo := time.Now().Add(-2 * lifetimes.TTL)
+	token := f.claim("expired", 0, longAgo)
+	assert.NilError(t, f.store.Complete(t.Context(), stored("expired"), token, nil, dedup.Time(longAgo.UnixNano())))
+	alreadyApplied := func() (list []bool) {
+		result, err := f.settle(id(0), id(1), id(2))
+		assert.NilError(t, err)
+		for _, o := range result.Records {
+			list = append(list, o.AlreadyApplied)
+		}
+		return list
+	}
+	want := []bool{false, true, false}
+
+	f.options.Store.DiscardWrites()
+	assert.DeepEqual(t, alreadyApplied(), want)
+	assert.DeepEqual(t, f.entry("new", 0), dedup.Record{})
+
+	f.options.Store = redrivecmd.NewStore(f.store)
+	assert.DeepEqual(t, alreadyApplied(), want)
+}
+
 func TestSettleWaitsForAClaim(t *testing.T) {
 	f := newFixture(t)
 	f.fail("abandoned")
