@@ -31,7 +31,7 @@ packages_with = $$($(GO) list -f '{{.Dir}}' ./... | while read -r dir; do \
 export GOFLAGS := $(filter-out -gcflags=all=-dwarf=false,$(shell $(GO) env GOFLAGS)) -gcflags=all=-dwarf=false
 
 # Tests, the linker and the linter make much garbage, so this saves up to a quarter of their time.
-test test-random test-long test-nightly race race-build race-nightly golden lint: export GOGC ?= 400
+test test-random test-long test-nightly race race-nightly golden lint: export GOGC ?= 400
 
 # Tests are quick unless they are asked for more. See bench/testsupport/testmode.
 test-long race fidelity record-lag results measure-dedup golden: export KEYSPREAD_LONG = 1
@@ -57,7 +57,7 @@ matched = output=$$($(1) 2>&1); status=$$?; echo "$$output"; [ $$status = 0 ] &&
 
 .PHONY: help demo build dist jar image test test-random test-long test-nightly test-peers test-kafka kafka-rollout kafka-crash \
 	kafka-consumer test-kafka-nightly kafka-loop kafka-waiting kafka-timed kafka-others kafka-payments kafka-libraries \
-	race race-build race-nightly fuzz bench speed results measure-dedup test-platforms test-release test-image test-spark \
+	race race-nightly fuzz bench speed results measure-dedup test-platforms test-release test-image test-spark \
 	test-browser test-browser-nightly fidelity record-lag bench-memory bench-ci bench-nightly bench-check speed-commands \
 	vectors golden lint
 
@@ -200,10 +200,6 @@ race: ## run the tests of the consumer and the stores with the race detector; ne
 
 race-nightly: ## run all concurrent tests with the race detector, the slow ones too
 	$(GO_TEST) -race -short -timeout 1h $(CONCURRENT)
-
-# Compiling is most of make race. This target only fills the build cache, so that .ci/run can do so while tests wait.
-race-build:
-	$(GO) list -race -test -export $(RACE) > /dev/null
 
 fuzz: ## run each fuzz target for FUZZTIME
 	@sh .ci/fuzz $(FUZZTIME)
