@@ -10,8 +10,25 @@ jobs:
   ci:
     uses: ./.github/workflows/ci.yml
 
+  # These have the upgrade from an old revision, and compare the Java partitioner's decisions with Go's.
+  nightly:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    strategy:
+      matrix:
+        target: [test-nightly, test-kafka-nightly]
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-go@v7
+        with:
+          go-version-file: go.mod
+      - uses: ./.github/actions/toolchains
+      - run: .ci/run ${{ matrix.target }}
+
   release:
-    needs: ci
+    needs: [ci, nightly]
     runs-on: ubuntu-latest
     timeout-minutes: 45
     permissions:
@@ -22,7 +39,7 @@ jobs:
       IMAGE: ${{ vars.IMAGE }} # the name of the image in GitHub's container registry, without a tag
       GH_TOKEN: ${{ github.token }}
     steps:
-      - run: test -n "$IMAGE" || { echo '::error::Set the repository variable IMAGE. See CONTRIBUTING.md.'; exit 1; }
+      - run: test -n "$IMAGE" || { echo '::error::Set the repository variable IMAGE. See ARCHITECTURE.md.'; exit 1; }
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
         with:
