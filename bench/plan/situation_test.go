@@ -150,6 +150,11 @@ func TestConditions(t *testing.T) {
 	assert.DeepEqual(t, []int{best.Partitions, best.ConsumersToday, best.Consumers}, []int{48, 7, 48})
 	if !testmode.Quick() { // Without traffic, the plan assumes its million keys again.
 		assert.Check(t, near(applyUnder(t, a, plan.Conditions{}, nil).Utilisation, 0.73))
+		e, err := a.ExperimentUnder(plan.Conditions{PeakRate: 2000, Consumers: 16}, nil, java(t))
+		assert.NilError(t, err)
+		results, err := plan.Runner().Run(t.Context(), e)
+		assert.NilError(t, err)
+		assert.Check(t, near(results[0].Utilisation, 0.63), results[0].Utilisation)
 	}
 	even := evenOn48(t)
 	for _, c := range []struct {

@@ -150,6 +150,7 @@ func TestNoPartitionsThatAFunctionCannotReach(t *testing.T) {
 	}
 }
 
+// A review that salted a key only to compare the result would fail here, although no producer sends a suffix.
 func TestReviewOfAFunctionThatRefusesSuffixes(t *testing.T) {
 	byNumber := partition.FromFunc("by number", func(key []byte, n int) int {
 		number, err := strconv.Atoi(string(key[len("user-"):]))

@@ -41,7 +41,8 @@ func TestCompacted(t *testing.T) {
 		runHere(t, exitOK, "scan -o profile.json "+url+policy)
 		writeFile(t, "topic.txt", fmt.Sprintf("Topic: a PartitionCount: 1 Configs: cleanup.policy=%s\n"+
 			"Topic: a Partition: 0 Leader: 1 Replicas: 1 Isr: 1\n", policy))
-		for _, args := range []string{url + policy, "profile.json", "-p 6 profile.json", "keys=10 --brokers topic.txt"} {
+		keys := testmode.BySize("keys=10 ", "", "") // Without an input, a plan has a million keys.
+		for _, args := range []string{url + policy, "profile.json", "-p 6 profile.json", keys + "--brokers topic.txt"} {
 			assert.Equal(t, readsCompacted(t, args), want, "%s: %s", policy, args)
 		}
 		churn := runHere(t, exitOK, "churn --verbose --to 2 "+url+policy)
