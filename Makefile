@@ -114,6 +114,7 @@ test: ## run the quick tests, as go test ./... does; they start no server
 test-random: ## run the quick tests with random seeds; repeat a failure with RAPID_SEED=N
 	RAPID_SEED=0 $(GO_TEST) -count 1 ./...
 	RAPID_SEED=0 KEYSPREAD_LONG=1 $(GO_TEST) -count 1 -run 'TestReplaySafety' ./cmd/keyspread/internal/redrivecmd/journal -rapid.checks 2000
+	$(call matched,RAPID_SEED=0 KEYSPREAD_LONG=1 $(GO_TEST) -count 1 -run '^TestEveryFormOfAQuestion' ./cmd/keyspread)
 
 test-long: ## run the tests that make test skips or makes smaller; needs git, Python 3.15 and the servers of .ci/services
 	$(GO) test -C .ci/tools -vet=off ./...
@@ -133,7 +134,7 @@ test-platforms: ## compile the tests for other systems, and run those of the has
 test-release: ## check make dist, and go install of the last commit; needs JDK 25 and Maven 3.10
 	.ci/release-test
 
-test-image: image ## check that the image reports its version, and can write a review
+test-image: image ## after make dist, check that the image reports its version and can write a review
 	$(DOCKER) run --rm $(IMAGE):$(VERSION) --version | grep -Fx 'keyspread version $(VERSION)'
 	$(DOCKER) run --rm $(IMAGE):$(VERSION) plan kafka://demo/orders -o review.html
 
@@ -198,7 +199,7 @@ race: ## run the tests of the consumer and the stores with the race detector; ne
 	$(GO_TEST) -race -short $(RACE)
 	$(call matched,$(GO_TEST) -race -run '^TestStore$$' ./bench/dedup/redis ./bench/dedup/postgres)
 
-race-nightly: ## run all concurrent tests with the race detector, the slow ones too
+race-nightly: ## run the tests of all concurrent packages with the race detector, except those that need a server
 	$(GO_TEST) -race -short -timeout 1h $(CONCURRENT)
 
 fuzz: ## run each fuzz target for FUZZTIME
@@ -258,7 +259,7 @@ vectors: ## regenerate the test vectors with the real clients; needs their toolc
 	$(GO) test -tags kafka -count 1 -run TestKafkaVectors ./partition/assignor -update
 
 # This includes the long tests, which can exceed the default timeout of go test on a busy machine.
-golden: ## regenerate golden files and documentation output; review the diff afterwards
+golden: ## regenerate golden files and documentation output; needs what test-long needs
 	$(GO_TEST) -timeout 1h \
 		$$(grep -rlE 'flag.Bool\("update"|/golden"|cmdtest\.Golden' --include '*_test.go' . | xargs -n 1 dirname | sort -u) -update
 

@@ -52,12 +52,12 @@ func (s stack) tiered() bool        { return strings.Contains(s.store, "+") }
 func anyStack(stack) bool           { return true }
 
 // onStacks runs a test in parallel on the stacks to which it applies. Those with a server are long tests, and a quick
-// run has only the first store of each handler.
+// run without the race detector has only the first store of each handler.
 func onStacks(t *testing.T, applies func(stack) bool, partitions int32, test func(*testing.T, *service)) {
 	t.Parallel()
 	tested := map[string]bool{} // by handler
 	for _, stack := range allStacks {
-		if !applies(stack) || testmode.Quick() && tested[stack.handler] {
+		if !applies(stack) || testmode.Quick() && !testmode.Race() && tested[stack.handler] {
 			continue
 		}
 		tested[stack.handler] = true

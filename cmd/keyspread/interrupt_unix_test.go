@@ -81,7 +81,7 @@ func interrupt(t *testing.T, args []string, sig os.Signal) (code int, elapsed ti
 }
 
 func TestInterruptSavesPartialScan(t *testing.T) {
-	testmode.SkipUnlessLong(t)
+	testmode.LongAndConcurrent(t)
 	demo, err := scan.StartDemo(t.Context())
 	assert.NilError(t, err)
 	defer demo.Close()

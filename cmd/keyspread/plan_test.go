@@ -48,8 +48,7 @@ func runHere(t *testing.T, want int, line string) string {
 
 // Hashing does not explain a topic that a plan routes, but that plan does.
 func TestCheckAcceptsTheRoutedTopic(t *testing.T) {
-	testmode.SkipUnlessLong(t)
-	testmode.RaceNightly(t)
+	testmode.LongAndConcurrent(t)
 	t.Chdir(t.TempDir())
 	for flags, hot := range map[string]int{
 		"--rate 10000/s --consumer-rate 2500/s --choice salted":     6000,

@@ -132,7 +132,7 @@ func TestPlanWithAbortedTransactions(t *testing.T) {
 
 // Over the whole period, the bot is too small to make the load uneven.
 func TestScanShowsAHotKeyOfAQuietHour(t *testing.T) {
-	testmode.SkipUnlessLong(t)
+	testmode.LongAndConcurrent(t)
 	t.Parallel()
 	topic, start := startLiveTopic(t), time.Date(2025, 3, 10, 12, 0, 0, 0, time.UTC)
 	topic.stream(start, 3600, 10)

@@ -19,8 +19,7 @@ import (
 
 // TestScannedKeys covers topics that the demo cluster lacks.
 func TestScannedKeys(t *testing.T) {
-	testmode.SkipUnlessLong(t)
-	testmode.RaceNightly(t)
+	testmode.LongAndConcurrent(t)
 	cluster := kfake.MustCluster(
 		kfake.SeedTopics(12, "longs", "avro", "versions", "custom", "few", "nulls", "unkeyed", "events"))
 	defer cluster.Close()

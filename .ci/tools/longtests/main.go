@@ -49,7 +49,9 @@ func arguments(module string) ([]string, error) {
 		return nil, err
 	}
 	// A property test has a fifth of its cases in a quick run.
-	sizeAware := map[string]bool{".Quick": true, ".SkipUnlessLong": true, ".BySize": true, ".FirstIfQuick": true, "rapid": true}
+	sizeAware := map[string]bool{
+		".Quick": true, ".SkipUnlessLong": true, ".LongAndConcurrent": true, ".BySize": true, ".FirstIfQuick": true, "rapid": true,
+	}
 	for _, p := range packages {
 		for _, file := range p.GoFiles {
 			source, err := os.ReadFile(filepath.Join(p.Dir, file))

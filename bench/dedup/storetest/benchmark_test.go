@@ -166,7 +166,7 @@ func BenchmarkChild(b *testing.B) {
 }
 
 func TestBenchmark(t *testing.T) {
-	testmode.SkipUnlessLong(t)
+	testmode.LongAndConcurrent(t)
 	t.Parallel()
 	// Three times as many new keys as entries make all completed keys expire.
 	command := exec.Command(os.Args[0], "-test.run=^$", "-test.bench=Child", "-test.benchtime=30001x", "-test.cpu=1,3")

@@ -95,6 +95,15 @@ func RaceNightly(t testing.TB) {
 	}
 }
 
+// LongAndConcurrent is like [SkipUnlessLong], but the test also runs in make race-nightly, which has the quick size.
+func LongAndConcurrent(t testing.TB) {
+	t.Helper()
+	RaceNightly(t)
+	if !Race() {
+		SkipUnlessLong(t)
+	}
+}
+
 // Race reports whether the race detector is on, for a test that then uses a smaller input.
 func Race() bool { return buildSetting("-race") == "true" }
 

@@ -368,8 +368,7 @@ func TestBroadPolicy(t *testing.T) {
 // Ten records arrive in each tick, and ten are replayed. If those are the newest, the first five stay.
 // An alert on the depth never fires, but one on the age does.
 func TestSlowLeak(t *testing.T) {
-	testmode.SkipUnlessLong(t)
-	testmode.RaceNightly(t)
+	testmode.LongAndConcurrent(t)
 	const tick, maxAge = time.Second, 50
 	for name, newestFirst := range map[string]bool{"LIFO": true, "FIFO": false} {
 		t.Run(name, func(t *testing.T) {

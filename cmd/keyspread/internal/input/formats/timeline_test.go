@@ -13,7 +13,7 @@ import (
 
 // Buckets of hours would hide a burst, so a long trace must either fit or be refused.
 func TestLongTraceBeyondMemory(t *testing.T) {
-	testmode.SkipUnlessLong(t)
+	testmode.LongAndConcurrent(t)
 	trace := "time,key\n" + manyLines(250_000, func(i int) string { return fmt.Sprint(1773482400+10*i, ",k", i%50) })
 	_, err := loadSaved(trace, "x", Options{Memory: NewMemoryLimit(32 << 20)})
 	assert.ErrorIs(t, err, ErrMemory)
