@@ -465,6 +465,12 @@ func (d *Demand) checkRates() error {
 	return nil
 }
 
+// nearestValid moves a rate into the range that checkRates accepts. The factor of 2 keeps rounding from taking it outside again.
+func (d *Demand) nearestValid(rate float64) float64 {
+	perRecord := d.designRate() / d.recordRate()
+	return min(max(rate, 2*traffic.MinRate*perRecord), traffic.MaxRate*perRecord/2)
+}
+
 // maxProcessingSeconds is the longest mean processing time that the simulator supports.
 const maxProcessingSeconds = 10_000
 

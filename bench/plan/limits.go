@@ -242,7 +242,7 @@ func (st *strain) atRate(factor float64) (*situation, error) {
 	if reading := s.traffic.ReadingAt(factor); reading != s.traffic.ReadingAt(1) {
 		if _, known := st.reread[reading]; !known {
 			d := *s.demand
-			d.PeakRate, d.GrowthPerYear, d.Base = rate, 0, nil
+			d.PeakRate, d.GrowthPerYear, d.Base = d.nearestValid(rate), 0, nil
 			m, err := newModel(keyload.AsStated, s.traffic.Counted, partition.Topic{Client: s.client, Encoding: s.traffic.Encoding}, d)
 			if err != nil {
 				return nil, err

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"slices"
 	"testing"
 
 	"gonum.org/v1/gonum/floats/scalar"
@@ -40,6 +41,16 @@ func TestLimitsOfTwoKeys(t *testing.T) {
 
 	_, found := limitsOf(t, generatedKeys(t, Demand{PeakRate: 120}, 2), withoutKeys(4)).Find(metrics.KeyGrows)
 	assert.Check(t, !found, "records without a key have no largest key")
+}
+
+// A user may not state such a rate, but a limit may lie there.
+func TestLimitBeyondTheHighestRate(t *testing.T) {
+	const partitions = 1000
+	even := slices.Repeat([]float64{1}, partitions)
+	p := plannerOf(t, Demand{ConsumerRate: 1e7}, byMinute(t, even, even))
+	limit, _ := limitsOf(t, p, keyHash(partitions)).Find(metrics.RateGrows)
+	want := partitions / p.utilisation(keyHash(partitions))
+	assert.Check(t, want > traffic.MaxRate && scalar.EqualWithinRel(*limit.Overload, want, 0.005), "got %g, want %g", *limit.Overload, want)
 }
 
 func TestOnlyTheLargestKeyGrows(t *testing.T) {

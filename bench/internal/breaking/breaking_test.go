@@ -127,6 +127,16 @@ func TestErrorEndsTheSearch(t *testing.T) {
 	assert.ErrorIs(t, err, failure)
 }
 
+// The overflow router keeps the busiest partition just above its budget, and the line of that plateau meets the budget at 0.
+func TestCurveLeavesAPlateauDownwards(t *testing.T) {
+	c := curve{whole: true, at: func(factor float64) float64 {
+		assert.Check(t, factor > 0.01, factor)
+		return min(2*factor, 0.8+0.0057*factor)
+	}}
+	factor, found := c.reach(0.8 + 1e-12)
+	assert.Check(t, found && math.Abs(c.at(factor)-0.8) <= 0.01, "%v at %v", c.at(factor), factor)
+}
+
 // The load of a growing key is the highest of some straight lines, one for each consumer and window.
 func TestCurveReachesItsLevel(t *testing.T) {
 	testmode.Check(t, func(t *rapid.T) {

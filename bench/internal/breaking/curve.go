@@ -27,6 +27,9 @@ const (
 	tolerance = 0.002
 	// mostPoints ends a search on a curve that jumps over the level, as one with the noise of a simulation can.
 	mostPoints = 12
+	// longestStep is the factor beyond which a line is not followed. The curve can be flat for a long way, as while the overflow
+	// router keeps a partition at its budget, and a flat line reaches a level anywhere.
+	longestStep = 8
 )
 
 // reach returns the factor at which the curve reaches a level, and false if it stays below.
@@ -85,8 +88,6 @@ func (c *curve) guess(level float64, try int) float64 {
 		if above > 1 {
 			next = cross(c.points[above-2], low, level)
 		}
-		// The curve can be flat for a long way, as while the overflow router keeps a partition at its budget.
-		const longestStep = 8
 		if !(next >= low.factor) || try > 0 && next > longestStep*low.factor {
 			next = longestStep * low.factor
 		}
@@ -98,7 +99,8 @@ func (c *curve) guess(level float64, try int) float64 {
 	high := c.points[above]
 	// A growing key often leaves the busiest consumer as it is at first. The line through two points beyond that bend is exact.
 	if above+1 < len(c.points) {
-		if next := cross(high, c.points[above+1], level); low.factor < next && next < high.factor {
+		least := cmp.Or(low.factor, high.factor/longestStep)
+		if next := cross(high, c.points[above+1], level); least < next && next < high.factor {
 			return next
 		}
 	}
