@@ -37,7 +37,7 @@ func (as assumer) assumedOfTopic(given Demand, a *Advice) (list []finding.Assump
 	}
 	if a.Count != nil && d.To == 0 && a.Count.RequiredRate > d.designRate() {
 		list = append(list, finding.Assumption{Setting: finding.RoomToGrow, Value: a.Count.RequiredRate / d.PeakRate})
-	} else if given.GrowthPerYear == 0 && d.Choice != Quota { // Quotas are always for today's rate.
+	} else if given.GrowthPerYear == 0 && given.Choice != Quota { // Quotas are always for today's rate.
 		list = append(list, finding.Assumption{Setting: finding.NoGrowth})
 	}
 	if given.Utilisation == 0 {

@@ -1,6 +1,7 @@
 package plan_test
 
 import (
+	"slices"
 	"testing"
 
 	"gotest.tools/v3/assert"
@@ -25,6 +26,17 @@ func adviseForBytes(t *testing.T, input *traffic.Traffic, d plan.Demand) (_ *pla
 		}
 	}
 	return a, shown
+}
+
+// The way to change that assumption would be an error, because quotas cannot be planned for growth.
+func TestQuotasAssumeNothingAboutGrowth(t *testing.T) {
+	for choice, want := range map[plan.Choice]bool{plan.Quota: false, plan.Today: true} {
+		d := plan.Demand{Choice: choice, PeakRate: 100, ConsumerRate: 100}
+		a, err := adviseBriefly(t.Context(), described(t, "users=100,tenants=4"), java(t).Resized(6), d)
+		assert.NilError(t, err)
+		assumed := slices.ContainsFunc(a.Assumptions, func(as finding.Assumption) bool { return as.Setting == finding.NoGrowth })
+		assert.Equal(t, assumed, want, choice)
+	}
 }
 
 func TestAdviceRecordsOnlyTheDefaults(t *testing.T) {
