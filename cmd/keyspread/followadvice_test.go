@@ -117,7 +117,11 @@ func changed(args []string, change string) string {
 
 // tryCommand runs keyspread in a shell, expects an answer that uses every flag, and returns the screen. It replaces no file of the script.
 func tryCommand(ts *testscript.TestScript, line string) string {
-	line = regexp.MustCompile(` (-o|--output|--figures|--format) \S+`).ReplaceAllString(line, "")
+	if handed := regexp.MustCompile(` -o (\S+) && `).FindStringSubmatch(line); handed != nil { // The next command reads the file.
+		line = strings.ReplaceAll(line, " "+handed[1], " followed-"+handed[1])
+	} else {
+		line = regexp.MustCompile(` (-o|--output|--figures|--format) \S+`).ReplaceAllString(line, "")
+	}
 	if strings.HasPrefix(line, "plot ") {
 		line += " -o followed-advice/"
 	} else {

@@ -635,8 +635,8 @@ func TestReviewFindsOverloads(t *testing.T) {
 			command: "plan example:airports -p 12 --rate 16.2/s --consumer-rate 2.5/s --format html",
 			want:    `>overloaded<.*>101%<.*>grows<`,
 		},
-		"hopeless": {
-			command: "plan example:npm -p 12 --rate 50000/s --processing-time 100ms --memory 200MB --format markdown || test $? = 3",
+		"hopeless": { // The backlog must fit into the memory that the guide states for a large plan.
+			command: "plan example:npm -p 12 --rate 50000/s --processing-time 100ms --memory 300MB --format markdown || test $? = 3",
 			want:    "No option both keeps up.*one thread can process only",
 		},
 		"write limit": { // The consumers are at 47.6%, so their bars would be green.
