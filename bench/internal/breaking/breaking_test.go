@@ -134,7 +134,8 @@ func TestCurveLeavesAPlateauDownwards(t *testing.T) {
 		return min(2*factor, 0.8+0.0057*factor)
 	}}
 	factor, found := c.reach(0.8 + 1e-12)
-	assert.Check(t, found && math.Abs(c.at(factor)-0.8) <= 0.01, "%v at %v", c.at(factor), factor)
+	// The plateau begins at 0.4. The search ends after mostPoints, at the lowest point that it has found above the level.
+	assert.Check(t, found && 0.4 <= factor && factor < 0.42, factor)
 }
 
 // The load of a growing key is the highest of some straight lines, one for each consumer and window.

@@ -99,7 +99,7 @@ func (c *curve) guess(level float64, try int) float64 {
 	high := c.points[above]
 	// A growing key often leaves the busiest consumer as it is at first. The line through two points beyond that bend is exact.
 	if above+1 < len(c.points) {
-		least := cmp.Or(low.factor, high.factor/longestStep)
+		least := cmp.Or(low.factor, high.factor/longestStep) // The origin of a whole curve is too far to bound the step.
 		if next := cross(high, c.points[above+1], level); least < next && next < high.factor {
 			return next
 		}
