@@ -13,8 +13,6 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/keytable"
 	"github.com/keyspread/keyspread/partition/routers"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -352,8 +350,7 @@ func (t *estimate) diverted(a allocation) keyload.Rekeyed {
 		r.router = *a.overflow
 		r.partitions = a.partitions
 		r.keyRates = nil
-		// The budgets are for the planned rate, so the trace is sped up to that rate.
-		r.route(t.traffic.Rows, t.traffic.Table, t.traffic.Digests.Client(), t.traffic.Scale*float64(t.traffic.Width)/1e9)
+		r.route(t.traffic)
 		r.sample = t.traffic.Rekeyed(t.traffic.Rows, a.partitions, r.slots)
 	}
 	return r.sample
@@ -390,8 +387,9 @@ func (t *estimate) replayedKeyRates(a allocation) []float64 {
 	return r.keyRates
 }
 
-// route finds the slot of each row. The records come speed times faster than they were recorded.
-func (r *overflowReplay) route(trace traffic.Trace, keys *keytable.Table, client *partition.Client, speed float64) {
+// route finds the slot of each row. The budgets are for the planned rate, so the trace is sped up to that rate.
+func (r *overflowReplay) route(t *keyload.Traffic) {
+	trace, keys, client, speed := t.Rows, t.Table, t.Digests.Client(), t.Speed()
 	hash := routers.NewMapping(client, routers.DefaultUnkeyed(client))
 	fleet := r.router
 	fleet.Fleet = strategy.TypicalFleet
@@ -408,6 +406,9 @@ func (r *overflowReplay) route(trace traffic.Trace, keys *keytable.Table, client
 		for _, row := range rows {
 			if int(row.Key) == keys.NullIndex() {
 				row.Key = routers.NullKey
+			}
+			if !t.InBytes { // A trace without sizes can still have its budgets in bytes.
+				row.Bytes = int64(math.Round(t.RecordSize))
 			}
 			b.Time = append(b.Time, int64(float64(row.Time-start)/speed))
 			b.Key = append(b.Key, row.Key)

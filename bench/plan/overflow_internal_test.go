@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
@@ -92,6 +93,20 @@ func TestTraceGoesThroughTheRouter(t *testing.T) {
 		assert.Check(t, slices.Min(rates) > 3, rates)
 	}
 	assert.Equal(t, plannerOf(t, Demand{}, withBurst(t)).hasExactRates(p.withOverflow(keyHash(4))), false)
+}
+
+// If all records have one size, the unit of the rates changes nothing.
+func TestRouterGetsTheAssumedSize(t *testing.T) {
+	input := singly(byMinute(t, []float64{20, 1}, []float64{20, 1}))
+	ratesIn := func(by placement.Weight, size float64) []float64 {
+		p := plannerOf(t, Demand{By: by, RecordBytes: 500, PeakRate: 30 * size, ConsumerRate: 20 * size}, input)
+		a := p.withOverflow(keyHash(4))
+		assert.Check(t, p.hasExactRates(a))
+		rates := slices.Clone(p.highestRates(a, a.eachPartition()))
+		floats.Scale(1/size, rates)
+		return rates
+	}
+	assert.DeepEqual(t, ratesIn(placement.Bytes, 500), ratesIn(placement.Records, 1), rounding)
 }
 
 func TestRouterGetsSizesAndNullKeys(t *testing.T) {
