@@ -79,6 +79,20 @@ func TestRowsThatApplyOnlySometimes(t *testing.T) {
 	})
 }
 
+// The consumers are at 0.5%, so they fall behind at 200 times the rate.
+func TestDistantWriteLimitIsShownIfItComesFirst(t *testing.T) {
+	withWrites := func(writes float64) []row {
+		s := evenGroup()
+		s.FixedGroup, s.RetentionSeconds, s.Key, s.Tenant, s.WriteTarget = true, 0, Sender{}, Sender{}, 0.8
+		s.Load = func(c Change, b metrics.Bottleneck) (float64, error) {
+			return map[metrics.Bottleneck]float64{metrics.BusiestConsumer: 0.005, metrics.BusiestPartition: writes}[b] * max(1, c.Factor), nil
+		}
+		return rowsOf(t, s)
+	}
+	assert.Equal(t, withWrites(0.01)[0], row{metrics.RateGrows, metrics.BusiestPartition, 64_000, 80_000})
+	assert.Check(t, !slices.ContainsFunc(withWrites(0.001), func(r row) bool { return r.Bottleneck == metrics.BusiestPartition }))
+}
+
 func TestLevelThatIsPassedAlready(t *testing.T) {
 	s := evenGroup()
 	s.Target, s.Tenant, s.RetentionSeconds = 0.4, Sender{}, 0
