@@ -171,7 +171,9 @@ func (f *finder) ofSpeed() metrics.Limit {
 // otherRates returns the limits that the peak rate meets apart from that of a typical consumer.
 func (f *finder) otherRates(typical metrics.Limit) (list metrics.Limits) {
 	topic := Sender{Rate: f.Rate}
-	writesPassAt := func(multiple float64) bool { return multiple*f.load(Change{}, metrics.BusiestPartition) > f.WriteTarget }
+	writesPassAt := func(multiple float64) bool {
+		return multiple*f.load(Change{}, metrics.BusiestPartition) > f.WriteTarget
+	}
 	// However distant, a limit of the writes that comes before that of the consumers is what breaks first.
 	if f.WriteTarget > 0 && (f.StatesLimit || writesPassAt(farAway) || writesPassAt(typical.Multiple(cmp.Or(typical.Overload, typical.Target)))) {
 		list = append(list, f.ofFactor(metrics.RateGrows, metrics.BusiestPartition, topic))
