@@ -105,6 +105,8 @@ var (
 	keyColonText = regexp.MustCompile(`^[\w.@-]*:(.*[^\d:].*)?$`)
 	// numberAndKey matches "3 user-7", in which 3 is a partition from kcat or a count from uniq -c.
 	numberAndKey = regexp.MustCompile(`^ *\d+ \S+$`)
+	// settingsLine matches name=value, a comment, and the [section] of an INI file.
+	settingsLine = regexp.MustCompile(`^\s*([#!\[]|[\w. -]+=)`)
 	// offsetLine matches the output of kafka-get-offsets.
 	offsetLine = regexp.MustCompile(`^[\w.-]+:\d+:\d*$`)
 )
@@ -143,7 +145,7 @@ func checkText(s tabular.Sample) *remarks.Error {
 // checkKeys returns an error unless the lines look like bare keys.
 func checkKeys(s tabular.Sample) *remarks.Error {
 	// A file of client properties, given in the wrong place, would have its password shown as a key.
-	if line := s.Find(anyLine, isSecretSetting); line != nil {
+	if line := s.Find(anyLine, isSecretSetting); line != nil && s.Find(mostLines, settingsLine.Match) != nil {
 		readErr := s.ErrorAt(line, "this seems to be a file of settings, with a secret", "give client properties to --command-config; "+bareKeysFix)
 		readErr.Text = ""
 		return readErr

@@ -191,6 +191,13 @@ func TestSettingsAreNoKeys(t *testing.T) {
 	if !strings.HasPrefix(got, "x:2: this seems to be a file of settings") || strings.Contains(got, "made-up") {
 		t.Error(got)
 	}
+	commented := strings.Repeat("# See the manual.\n", 9) + "sasl.jaas.config=Module required \\\n  password=\"made-up\";\n"
+	if got := keysOrError(commented, Options{}); !strings.Contains(got, "this seems to be a file of settings") {
+		t.Error(got)
+	}
+	if got := keysOrError("a\na\ntoken=1\n", Options{}); got != `"a" 2 0 | "token=1" 1 0` {
+		t.Error(got)
+	}
 	if got := keysOrError("/reset?token=1\n", Options{}); got != `"/reset?token=1" 1 0` {
 		t.Error(got)
 	}
