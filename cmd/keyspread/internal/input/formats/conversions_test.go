@@ -31,6 +31,7 @@ var convertedInputs = map[string]struct{ text, key, want string }{
 	"psql":                      {text: psqlTable, want: `"a" 5 0 | "b" 7 0`},
 	"psql in a terminal":        {text: "db=# select key, count(*) from t group by 1;\n" + psqlTable + "\nTime: 3 ms\ndb=# ", want: `"a" 5 0 | "b" 7 0`},
 	"psql -A":                   {text: "key|count\na|5\nb|7\n(2 rows)\n", want: `"a" 5 0 | "b" 7 0`},
+	"psql -A in German":         {text: "key|count\na|5\n(2 Zeilen)\n", want: "the last line counts 2 rows, but there are 1"},
 	"psql -A without a row":     {text: "key|count\na|5\n(2 rows)\n", want: "the last line counts 2 rows, but there are 1"},
 	"psql with one column":      {text: " key \n-----\n a\n a\n(2 rows)\n\n", want: `"a" 2 0`},
 	"psql without a row":        {text: strings.Replace(psqlTable, "2 rows", "3 rows", 1), want: `x:5: "(3 rows)": the table above has 2 rows`},
@@ -140,6 +141,36 @@ func TestCellsThatStoreNoValue(t *testing.T) {
 	}
 	assert.Equal(t, edited(func(f *excelize.File) error { return f.SetCellFormula("Sheet1", "C2", `IF(B2>9,"large","")`) }), `"a" 12 0 | "b" 1 0`)
 	assert.Assert(t, cmp.Contains(edited(func(f *excelize.File) error { return f.SetCellFormula("Sheet1", "B5", "B2*2") }), "x:5: cell B5 has a formula"))
+}
+
+// A merged count may stand for each of its rows, or for all of them together.
+func TestMergedNumbers(t *testing.T) {
+	const refused = "is merged with the rows below"
+	for name, c := range map[string]struct {
+		rows   grid
+		merged string // the columns whose rows 2 and 3 are merged
+		want   string
+	}{
+		"a key":                    {grid{{"key", "count"}, {17, 5}, {nil, 7}}, "A", `"17" 12 0`},
+		"an index of two levels":   {grid{{"shop", "key", "count"}, {3, 17, 5}, {nil, nil, 7}}, "AB", `"17" 12 0`},
+		"a count":                  {grid{{"key", "count"}, {"a", 5}, {"b"}}, "B", "x:2: the number in cell B2 " + refused},
+		"a count with commas":      {grid{{"key", "count"}, {"a", "1,500"}, {"b"}}, "B", refused},
+		"a count before the key":   {grid{{"count", "key"}, {5, "a"}, {nil, "b"}}, "A", refused},
+		"a count before the bytes": {grid{{"key", "count", "bytes"}, {"a", 5, 70}, {"b", nil, 90}}, "B", refused},
+		"a key and its count":      {grid{{"key", "count", "note"}, {"a", 5, "web"}, {nil, nil, "app"}}, "AB", refused},
+		"a whole row":              {grid{{"key", "count"}, {"a", 5}, {}, {"b", 1}}, "AB", refused},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f, err := excelize.OpenReader(strings.NewReader(workbookOf(t, 0, c.rows)))
+			assert.NilError(t, err)
+			for _, column := range strings.Split(c.merged, "") {
+				assert.NilError(t, f.MergeCell("Sheet1", column+"2", column+"3"))
+			}
+			text, err := f.WriteToBuffer()
+			assert.NilError(t, err)
+			assert.Assert(t, cmp.Contains(keysOrError(text.String(), Options{}), c.want))
+		})
+	}
 }
 
 // FuzzConversions checks that no input makes a conversion panic, and that the errors are fit to be shown.

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -168,9 +167,6 @@ func (d *tableReader) readHeader(src *stream.Source) error {
 	}
 }
 
-// psqlFooter matches the last line of psql -A.
-var psqlFooter = regexp.MustCompile(`^\(\d+ rows?\)$`)
-
 // A tableBatch has one row for each record of a chunk.
 type tableBatch struct {
 	batch
@@ -184,11 +180,11 @@ func (d *tableReader) fill(b *tableBatch, text []byte, err error) {
 	b.scanner = newCSVScanner(text, d.sample.Separator, err == io.EOF)
 	record := &b.scanner.record
 	for start := 0; b.scanner.scan(); start = b.scanner.length {
-		if len(record.fields) < d.width && psqlFooter.Match(record.raw) {
-			digits, _ := celltext.CutNumber(record.raw[1:])
-			n, _ := celltext.ParseUint(digits)
-			b.statedRows += n
-			continue
+		if len(record.fields) < d.width {
+			if n, isFooter := tabular.StatedRows(string(record.raw)); isFooter {
+				b.statedRows += n
+				continue
+			}
 		}
 		if !tabular.IsEmptyRow(record.raw) || d.isRecord(b, record) {
 			r := b.newRow()

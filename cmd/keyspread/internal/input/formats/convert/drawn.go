@@ -7,13 +7,13 @@ import (
 	"io"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats/celltext"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats/remarks"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats/stream"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats/tabular"
 )
 
 // This file reads the tables that psql, the shells of MySQL, Spark and DuckDB, and Markdown draw with rules and vertical bars.
@@ -21,8 +21,6 @@ import (
 var (
 	// rule matches the line above or below a header. The range is Unicode's box-drawing characters.
 	rule = regexp.MustCompile(`^\s*(([|+]? *:?[-=]+:? *)([|+] *:?[-=]+:? *)*[|+]?|[\x{2500}-\x{257F}]{3,})\s*$`)
-	// footer matches (40 rows) of psql and 40 rows in set of MySQL.
-	footer = regexp.MustCompile(`^\((\d+) \pL+\)$|^(\d+) rows? in set\b`)
 	// shortened matches what Spark and DuckDB print if they leave out rows or columns.
 	shortened = regexp.MustCompile(`^only showing top \d+|\(\d+ shown\)|^[│ ]*·[│· ]*$`)
 	// duckFooter matches the numbers of rows and columns, which DuckDB prints inside the box.
@@ -128,7 +126,7 @@ type drawnReader struct {
 func (r *drawnReader) row(line string) ([]string, *remarks.Error) {
 	index := r.lines
 	r.lines++
-	switch m := footer.FindStringSubmatch(line); {
+	switch stated, isFooter := tabular.StatedRows(line); {
 	case index == r.header:
 		header := r.cells(line)
 		r.width = len(header)
@@ -137,8 +135,8 @@ func (r *drawnReader) row(line string) ([]string, *remarks.Error) {
 		return nil, nil
 	case shortened.MatchString(line):
 		return nil, &remarks.Error{Problem: "the table shows only a part of the result", Fix: "export it as CSV"}
-	case m != nil:
-		if r.ended = true; cmp.Or(m[1], m[2]) != strconv.Itoa(r.rows) {
+	case isFooter:
+		if r.ended = true; stated != int64(r.rows) {
 			return nil, &remarks.Error{Problem: "the table above has " + units.Plural(r.rows, "row"), Fix: copyAll}
 		}
 		return nil, nil

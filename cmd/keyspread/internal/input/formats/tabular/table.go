@@ -135,6 +135,18 @@ func IsNumberOrTime(cell string) bool {
 	return err == nil || isWeight(cell) || celltext.IsDateTime([]byte(cell))
 }
 
+var footer = regexp.MustCompile(`^\((\d+) \pL+\)$|^(\d+) rows? in set\b`)
+
+// StatedRows parses the line below a result: (40 rows) of psql in any language, or 40 rows in set of MySQL.
+func StatedRows(line string) (rows int64, isFooter bool) {
+	m := footer.FindStringSubmatch(line)
+	if m == nil {
+		return 0, false
+	}
+	rows, err := strconv.ParseInt(m[1]+m[2], 10, 64)
+	return rows, err == nil
+}
+
 // isWeight matches a whole number, a rate or a share.
 func isWeight(cell string) bool {
 	_, hasUnit, _ := celltext.ParseWeight(cell)
