@@ -34,11 +34,12 @@ var jsonDocumentFormat = format{
 	sniff: func(s tabular.Sample) (string, bool) {
 		return "because it is one JSON value", convert.IsJSONDocument(s.Excerpt)
 	},
-	convert: func(src *stream.Source, _ *collector) (string, error) {
-		if convert.JSONDocument(src) {
-			return ".ndjson", nil
+	convert: func(src *stream.Source, in *collector) (string, error) {
+		isNDJSON, err := convert.JSONDocument(src, in.given.Memory)
+		if isNDJSON {
+			return ".ndjson", err
 		}
-		return ".csv", nil
+		return ".csv", err
 	},
 }
 

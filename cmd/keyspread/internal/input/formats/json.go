@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats/celltext"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats/convert"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats/remarks"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats/stream"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats/tabular"
@@ -36,7 +37,8 @@ var ndjsonFormat = format{
 	hasPartitions: true,
 	sniff: func(s tabular.Sample) (string, bool) {
 		has, key := firstObject(s), cmp.Or(s.Names.Key, remarks.KeyColumn)
-		return "because the first line is a JSON object with a key", has(key) || slices.ContainsFunc(s.Names.KeyFields(), has)
+		return "because the first line is a JSON object with a key",
+			(has(key) || slices.ContainsFunc(s.Names.KeyFields(), has)) && !convert.IsFrame(s.Excerpt)
 	},
 	read: func(src *stream.Source, in *collector) error { return readJSON(src, in, nil) },
 }

@@ -138,6 +138,17 @@ var containers = map[string]func(grid) string{
 	"tsv":        func(g grid) string { return strings.Join(g.lines("", "\t", ""), "") },
 	"ndjson":     func(g grid) string { return strings.Join(g.objects(), "\n") },
 	"JSON array": func(g grid) string { return "[" + strings.Join(g.objects(), ",") + "]" },
+	"JSON by column": func(g grid) string {
+		columns := make([]string, len(g[0]))
+		for i, name := range g[0] {
+			cells := grid{nil, nil}
+			for position, row := range g[1:] {
+				cells[0], cells[1] = append(cells[0], strconv.Itoa(position)), append(cells[1], row[i])
+			}
+			columns[i] = fmt.Sprintf("%q:%s", name, cells.objects()[0])
+		}
+		return "{" + strings.Join(columns, ",") + "}"
+	},
 	"psql": func(g grid) string {
 		lines := g.lines(" ", " | ", "")
 		return lines[0] + g.rule("", "+", "") + strings.Join(lines[1:], "") + fmt.Sprintf("(%d rows)\n\n", len(g)-1)
@@ -310,17 +321,17 @@ func TestBurstShowsInAnyOrder(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		names := []string{"csv", "tsv", "psql", "MySQL", "Markdown", "xlsx", "ndjson", "JSON array", "Parquet"}
+		names := []string{"csv", "tsv", "psql", "MySQL", "Markdown", "xlsx", "JSON by column", "ndjson", "JSON array", "Parquet"}
 		key, when := func(s sent) any { return s.key }, func(s sent) any { return s.at }
 		var l layout
 		var g grid
 		switch i := rapid.IntRange(-3, len(layouts)-1).Draw(t, "layout"); i {
 		case -1:
-			l.header, g, names = "a column for each key", pivoted(all, "Time", when, key), names[:6]
+			l.header, g, names = "a column for each key", pivoted(all, "Time", when, key), names[:7]
 		case -2:
-			l.header, g, names = "a column for each time", pivoted(all, "key", key, when), names[:6]
+			l.header, g, names = "a column for each time", pivoted(all, "key", key, when), names[:7]
 		case -3:
-			l.header, g, names = "a column for each minute", pivoted(all, "key", key, func(s sent) any { return fmt.Sprint("minute_", s.minute) }), names[:6]
+			l.header, g, names = "a column for each minute", pivoted(all, "key", key, func(s sent) any { return fmt.Sprint("minute_", s.minute) }), names[:7]
 		default:
 			l = layouts[i]
 			g = l.grid(all)

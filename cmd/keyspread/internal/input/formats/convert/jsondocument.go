@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats/remarks"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats/stream"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats/tabular"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // This file reads a table that is one JSON value: an array of objects, of rows or of keys, or an object that has a count for each key.
@@ -32,7 +33,7 @@ func IsJSONDocument(start stream.Excerpt) bool {
 	if err := d.SkipValue(); err == nil && d.PeekKind() != 0 || err != nil && !errors.Is(err, io.ErrUnexpectedEOF) && !arrayOfObjects.Match(start.Text) {
 		return false
 	}
-	if kind == '[' || wrapper.Match(start.Text) {
+	if kind == '[' || wrapper.Match(start.Text) || IsFrame(start) || laterList(start) != "" {
 		return true
 	}
 	// A single record has a key, or a member that is no number.
@@ -55,17 +56,49 @@ func IsJSONDocument(start stream.Excerpt) bool {
 	return members > 1
 }
 
+// laterList returns the name of a list of objects that follows other members, as in {"total": 90, "data": [{…}, …]}.
+func laterList(start stream.Excerpt) string {
+	d := jsontext.NewDecoder(bytes.NewReader(start.Text), lenient...)
+	if token, _ := d.ReadToken(); token.Kind() != '{' || wrapper.Match(start.Text) {
+		return ""
+	}
+	for d.PeekKind() == '"' {
+		token, err := d.ReadToken()
+		if err != nil {
+			break
+		}
+		name, value := token.String(), bytes.TrimLeft(start.Text[d.InputOffset():], ": \t\r\n")
+		if arrayOfObjects.Match(value) {
+			return name
+		}
+		_ = d.SkipValue() // The next PeekKind fails too.
+	}
+	return ""
+}
+
+// moreThanRows is the error for an object whose other members could have more rows, or say that its list is only the first page.
+func moreThanRows(list string) *remarks.Error {
+	return &remarks.Error{Problem: "the object has more than its list of rows", Fix: "select that list, as with jq " + words.ShellQuote("."+remarks.Escaped(list))}
+}
+
 var arrayOfObjects = regexp.MustCompile(`^\s*\[\s*\{\s*"`)
 
 // rowsOfObjects matches the start of a document whose rows are objects.
 var rowsOfObjects = regexp.MustCompile(`^\s*(\{\s*"\w+"\s*:\s*)?\[\s*\{`)
 
 // JSONDocument converts an array of objects to NDJSON, and the other forms to CSV. It reports which it has done.
-func JSONDocument(src *stream.Source) (isNDJSON bool) {
-	start := src.Peek(stream.SampleSize).Text
+func JSONDocument(src *stream.Source, memory *stream.MemoryLimit) (isNDJSON bool, _ error) {
+	excerpt := src.Peek(stream.SampleSize)
+	if IsFrame(excerpt) {
+		return false, convertFrame(src, memory)
+	}
+	if list := laterList(excerpt); list != "" {
+		return false, moreThanRows(list).OnLine(src.Name, 1)
+	}
+	start := excerpt.Text
 	isNDJSON = rowsOfObjects.Match(start)
 	j := &document{name: src.Name, line: 1, column: 1, isWrapped: wrapper.Match(start)}
-	j.hasCounts = !j.isWrapped && bytes.HasPrefix(bytes.TrimSpace(start), []byte("{"))
+	j.hasMembers = !j.isWrapped && bytes.HasPrefix(bytes.TrimSpace(start), []byte("{"))
 	src.Filter(func(text *stream.Source) io.Reader {
 		j.decoder = jsontext.NewDecoder(io.TeeReader(text, j), lenient...)
 		if isNDJSON {
@@ -73,15 +106,17 @@ func JSONDocument(src *stream.Source) (isNDJSON bool) {
 		}
 		return Rows(',', j.nextRow)
 	})
-	return isNDJSON
+	return isNDJSON, nil
 }
 
 // A document is read one entry at a time, so that it can have any size.
 type document struct {
-	name                 string
-	isWrapped, hasCounts bool
-	decoder              *jsontext.Decoder
-	entries              int
+	name       string
+	isWrapped  bool
+	hasMembers bool // the entries are those of an object, and not of an array
+	isCutOff   bool
+	decoder    *jsontext.Decoder
+	entries    int
 
 	text         []byte // what the decoder has been given, from offset on
 	offset       int64
@@ -118,6 +153,7 @@ func (j *document) explain(err error) error {
 	syntax, isSyntax := errors.AsType[*jsontext.SyntacticError](err)
 	switch {
 	case err == io.EOF, isSyntax && errors.Is(err, io.ErrUnexpectedEOF):
+		j.isCutOff = true
 		return j.errorAt(j.offset+int64(len(j.text)), remarks.TruncatedJSON())
 	case isSyntax:
 		return j.errorAt(syntax.ByteOffset, &remarks.Error{Problem: "this is not valid JSON", Fix: "export the file again"})
@@ -140,9 +176,8 @@ func (j *document) advance() error {
 		return nil
 	}
 	for j.decoder.StackDepth() > 0 {
-		// A further member could have more rows, or say that these are only the first page.
 		if j.decoder.PeekKind() == '"' {
-			return j.errorAt(j.decoder.InputOffset(), &remarks.Error{Problem: "the object has more than its list of rows", Fix: "select that list, as with jq .data"})
+			return j.errorAt(j.decoder.InputOffset(), moreThanRows("data"))
 		}
 		if _, err := j.decoder.ReadToken(); err != nil {
 			return j.explain(err)
@@ -174,7 +209,9 @@ func (j *document) nextObject(out *bytes.Buffer) error {
 	return nil
 }
 
-// cell returns the next value, which must be a string, a number or null.
+const sameForm = "give all entries the same form"
+
+// cell returns the next value, which must not be an object or an array.
 func (j *document) cell() (string, error) {
 	token, err := j.decoder.ReadToken()
 	switch kind := token.Kind(); {
@@ -182,10 +219,10 @@ func (j *document) cell() (string, error) {
 		return "", j.explain(err)
 	case kind == 'n':
 		return celltext.NullText, nil
-	case kind == '"', kind == '0':
+	case kind == '"', kind == '0', kind == 't', kind == 'f':
 		return token.String(), nil
 	}
-	return "", j.errorAt(j.decoder.InputOffset()-1, &remarks.Error{Problem: "not a string or number", Fix: "give all entries the same form"})
+	return "", j.errorAt(j.decoder.InputOffset()-1, &remarks.Error{Problem: "not a string or number", Fix: sameForm})
 }
 
 // nextRow writes the next entry, which is a key with its count, a key alone, or an array of cells.
@@ -194,10 +231,10 @@ func (j *document) nextRow(write func(...string)) error {
 	if err := j.advance(); err != nil {
 		return err
 	}
-	header, isArray := []string{remarks.KeyColumn, remarks.CountColumn}, !j.hasCounts && j.decoder.PeekKind() == '['
+	header, isArray := []string{remarks.KeyColumn, remarks.CountColumn}, !j.hasMembers && j.decoder.PeekKind() == '['
 	if isArray {
 		_, _ = j.decoder.ReadToken() // PeekKind has seen the bracket.
-	} else if !j.hasCounts {
+	} else if !j.hasMembers {
 		header = header[:1]
 	}
 	var row []string
@@ -213,7 +250,7 @@ func (j *document) nextRow(write func(...string)) error {
 	} else if j.entries == 1 {
 		write(header...)
 	}
-	if j.hasCounts {
+	if j.hasMembers {
 		if _, _, ok := celltext.ParseWeight(row[1]); !ok {
 			readErr := &remarks.Error{Field: remarks.CountColumn, Text: remarks.Quote(row[1]), Problem: "not a number of records", Fix: "write it like 1500"}
 			return j.errorAt(j.decoder.InputOffset()-1, readErr)
