@@ -169,6 +169,9 @@ func readJSON(src *stream.Source, in *collector, columns *tabular.Columns) error
 			readErr.Line = 1
 			return src.SampleError(readErr)
 		}
+		if readErr := t.NestedCounts(in.columns.selected); readErr != nil {
+			return src.SampleError(readErr)
+		}
 		j.inRange = in.columns.selected.MembersInRange(t.First())
 	}
 	// rpk indents its objects over several lines. Only a brace in the first column is likely to start a new object.

@@ -105,6 +105,8 @@ var (
 	keyColonText = regexp.MustCompile(`^[\w.@-]*:(.*[^\d:].*)?$`)
 	// numberAndKey matches "3 user-7", in which 3 is a partition from kcat or a count from uniq -c.
 	numberAndKey = regexp.MustCompile(`^ *\d+ \S+$`)
+	// nameAndNumber matches acme=900 and acme:900.
+	nameAndNumber = regexp.MustCompile(`^[^=:]+[=:]\d+$`)
 	// settingsLine matches name=value, a comment, and the [section] of an INI file.
 	settingsLine = regexp.MustCompile(`^\s*([#!\[]|[\w. -]+=)`)
 	// offsetLine matches the output of kafka-get-offsets.
@@ -165,6 +167,11 @@ func checkKeys(s tabular.Sample) *remarks.Error {
 	if line := s.Find(nearlyAll, offsetLine.Match); line != nil && distinctShare(s, withoutLastColon) == 1 {
 		return s.ErrorAt(line, "the lines could be topic:partition:offset",
 			"if so, use --input-format get-offsets; "+bareKeysFix)
+	}
+	// Keys such as user:17 have few different prefixes.
+	if line := s.Find(allLines, nameAndNumber.Match); line != nil && bytes.Count(s.Text, remarks.NewlineByte) >= tabular.MinRows &&
+		distinctShare(s, func(line []byte) []byte { return bytes.TrimRight(line, "0123456789") }) == 1 {
+		return s.ErrorAt(line, "the lines could be keys with their counts", "if so, write them like acme,900 under the header key,count; "+bareKeysFix)
 	}
 	if line := s.Find(allLines, keyColonText.Match); line != nil && distinctShare(s, bytes.TrimSpace) == 1 {
 		// The output of kcat -K: has repeated prefixes but no repeated lines. Keys such as order:a1f3 have that shape

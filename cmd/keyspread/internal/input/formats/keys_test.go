@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats/stream"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats/tabular"
 )
 
 func manyLines(n int, line func(i int) string) string {
@@ -200,5 +201,21 @@ func TestSettingsAreNoKeys(t *testing.T) {
 	}
 	if got := keysOrError("/reset?token=1\n", Options{}); got != `"/reset?token=1" 1 0` {
 		t.Error(got)
+	}
+}
+
+func TestKeysWithTheirCountsAreNoBareKeys(t *testing.T) {
+	for _, separator := range []string{"=", ":"} {
+		var counts, keys string
+		for i := range tabular.MinRows {
+			counts += fmt.Sprintf("shop%d%s%d\n", i, separator, 900/(i+1))
+			keys += fmt.Sprintf("shop%s%d\n", separator, i)
+		}
+		if got := keysOrError(counts, Options{}); !strings.Contains(got, "could be keys with their counts") {
+			t.Error(got)
+		}
+		if got := keysOrError(keys, Options{}); !strings.HasPrefix(got, `"shop`+separator+`0" 1 0`) {
+			t.Error(got)
+		}
 	}
 }

@@ -56,7 +56,8 @@ func sniffProfile(s tabular.Sample) (reason string, ok bool) {
 	if own := celltext.CountFunc(profileMembers, has); own > 1 || own > 0 && err != nil || hasProfileLine(text) {
 		return "because of its members", true
 	}
-	return "because it has a schema", s.Whole && length == len(text) && has("schema")
+	schema := slices.Index(names, "schema") // That of pandas and of Kafka Connect is an object.
+	return "because it has a schema", s.Whole && length == len(text) && schema >= 0 && scanner.members[schema].value[0] != '{'
 }
 
 // profileMembers lists JSON members that are specific to profiles.

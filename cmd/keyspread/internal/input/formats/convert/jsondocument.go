@@ -5,100 +5,34 @@ import (
 	"encoding/json/jsontext"
 	"errors"
 	"io"
-	"regexp"
+	"slices"
+	"strings"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats/celltext"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats/remarks"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats/stream"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats/tabular"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // This file reads a table that is one JSON value: an array of objects, of rows or of keys, or an object that has a count for each key.
 
-var (
-	lenient = []jsontext.Options{jsontext.AllowInvalidUTF8(true), jsontext.AllowDuplicateNames(true)}
-	// wrapper matches the start of {"data": [{…}, …]}, as APIs answer.
-	wrapper = regexp.MustCompile(`^\s*\{\s*"\w+"\s*:\s*\[\s*[\[{]`)
-)
-
-// IsJSONDocument reports whether an input is one such value. Several values are records, or keys that are written as JSON.
-func IsJSONDocument(start stream.Excerpt) bool {
-	d := jsontext.NewDecoder(bytes.NewReader(start.Text), lenient...)
-	kind := d.PeekKind()
-	if kind != '[' && kind != '{' {
-		return false
-	}
-	// A damaged array gets the error of this format, and not that of another.
-	if err := d.SkipValue(); err == nil && d.PeekKind() != 0 || err != nil && !errors.Is(err, io.ErrUnexpectedEOF) && !arrayOfObjects.Match(start.Text) {
-		return false
-	}
-	if kind == '[' || wrapper.Match(start.Text) || IsFrame(start) || laterList(start) != "" {
-		return true
-	}
-	// A single record has a key, or a member that is no number.
-	d.Reset(bytes.NewReader(start.Text), lenient...)
-	_, _ = d.ReadToken() // the brace
-	members := 0
-	for ; d.PeekKind() == '"'; members++ {
-		name, err := d.ReadToken()
-		if err != nil {
-			break
-		}
-		if tabular.ColumnName(name.String()) == remarks.KeyColumn {
-			return false
-		}
-		if kind := d.PeekKind(); kind != '0' && kind != 0 {
-			return false
-		}
-		_ = d.SkipValue() // The next PeekKind fails too.
-	}
-	return members > 1
-}
-
-// laterList returns the name of a list of objects that follows other members, as in {"total": 90, "data": [{…}, …]}.
-func laterList(start stream.Excerpt) string {
-	d := jsontext.NewDecoder(bytes.NewReader(start.Text), lenient...)
-	if token, _ := d.ReadToken(); token.Kind() != '{' || wrapper.Match(start.Text) {
-		return ""
-	}
-	for d.PeekKind() == '"' {
-		token, err := d.ReadToken()
-		if err != nil {
-			break
-		}
-		name, value := token.String(), bytes.TrimLeft(start.Text[d.InputOffset():], ": \t\r\n")
-		if arrayOfObjects.Match(value) {
-			return name
-		}
-		_ = d.SkipValue() // The next PeekKind fails too.
-	}
-	return ""
-}
-
-// moreThanRows is the error for an object whose other members could have more rows, or say that its list is only the first page.
-func moreThanRows(list string) *remarks.Error {
-	return &remarks.Error{Problem: "the object has more than its list of rows", Fix: "select that list, as with jq " + words.ShellQuote("."+remarks.Escaped(list))}
-}
-
-var arrayOfObjects = regexp.MustCompile(`^\s*\[\s*\{\s*"`)
-
-// rowsOfObjects matches the start of a document whose rows are objects.
-var rowsOfObjects = regexp.MustCompile(`^\s*(\{\s*"\w+"\s*:\s*)?\[\s*\{`)
-
 // JSONDocument converts an array of objects to NDJSON, and the other forms to CSV. It reports which it has done.
 func JSONDocument(src *stream.Source, memory *stream.MemoryLimit) (isNDJSON bool, _ error) {
+	if !src.Peek(stream.SampleSize).Whole && startsWithRecord(src.Peek(stream.MaxLine)) {
+		return true, nil // Detection has seen only a part of the first record.
+	}
 	excerpt := src.Peek(stream.SampleSize)
 	if IsFrame(excerpt) {
 		return false, convertFrame(src, memory)
-	}
-	if list := laterList(excerpt); list != "" {
-		return false, moreThanRows(list).OnLine(src.Name, 1)
 	}
 	start := excerpt.Text
 	isNDJSON = rowsOfObjects.Match(start)
 	j := &document{name: src.Name, line: 1, column: 1, isWrapped: wrapper.Match(start)}
 	j.hasMembers = !j.isWrapped && bytes.HasPrefix(bytes.TrimSpace(start), []byte("{"))
+	if j.header = []string{remarks.KeyColumn}; j.hasMembers {
+		if j.header = objectHeader(excerpt); j.header == nil {
+			return false, noTable().OnLine(src.Name, 1)
+		}
+	}
 	src.Filter(func(text *stream.Source) io.Reader {
 		j.decoder = jsontext.NewDecoder(io.TeeReader(text, j), lenient...)
 		if isNDJSON {
@@ -113,7 +47,8 @@ func JSONDocument(src *stream.Source, memory *stream.MemoryLimit) (isNDJSON bool
 type document struct {
 	name       string
 	isWrapped  bool
-	hasMembers bool // the entries are those of an object, and not of an array
+	hasMembers bool     // the entries are those of an object, and not of an array
+	header     []string // unless the entries are arrays or objects
 	isCutOff   bool
 	decoder    *jsontext.Decoder
 	entries    int
@@ -177,7 +112,7 @@ func (j *document) advance() error {
 	}
 	for j.decoder.StackDepth() > 0 {
 		if j.decoder.PeekKind() == '"' {
-			return j.errorAt(j.decoder.InputOffset(), moreThanRows("data"))
+			return j.errorAt(j.decoder.InputOffset(), noTable())
 		}
 		if _, err := j.decoder.ReadToken(); err != nil {
 			return j.explain(err)
@@ -231,14 +166,12 @@ func (j *document) nextRow(write func(...string)) error {
 	if err := j.advance(); err != nil {
 		return err
 	}
-	header, isArray := []string{remarks.KeyColumn, remarks.CountColumn}, !j.hasMembers && j.decoder.PeekKind() == '['
+	isArray := !j.hasMembers && j.decoder.PeekKind() == '['
 	if isArray {
 		_, _ = j.decoder.ReadToken() // PeekKind has seen the bracket.
-	} else if !j.hasMembers {
-		header = header[:1]
 	}
 	var row []string
-	for isArray && j.decoder.PeekKind() != ']' || !isArray && len(row) < len(header) {
+	for isArray && j.decoder.PeekKind() != ']' || !isArray && len(row) < len(j.header) {
 		cell, err := j.cell()
 		if err != nil {
 			return err
@@ -248,11 +181,11 @@ func (j *document) nextRow(write func(...string)) error {
 	if isArray {
 		_, _ = j.decoder.ReadToken() // likewise
 	} else if j.entries == 1 {
-		write(header...)
+		write(j.header...)
 	}
-	if j.hasMembers {
+	if slices.Contains(j.header, remarks.CountColumn) {
 		if _, _, ok := celltext.ParseWeight(row[1]); !ok {
-			readErr := &remarks.Error{Field: remarks.CountColumn, Text: remarks.Quote(row[1]), Problem: "not a number of records", Fix: "write it like 1500"}
+			readErr := &remarks.Error{Field: remarks.CountColumn, Text: remarks.Quote(strings.Replace(row[1], celltext.NullText, "null", 1)), Problem: "not a number of records", Fix: "write it like 1500"}
 			return j.errorAt(j.decoder.InputOffset()-1, readErr)
 		}
 	}

@@ -464,6 +464,7 @@ func (c Columns) Likely(header []string, r Role) string {
 		KeyRole: {
 			func(name string) bool { return strings.HasSuffix(name, "key") },
 			func(name string) bool { return strings.HasSuffix(name, "id") },
+			func(name string) bool { return name == "" }, // the index of pandas
 			func(name string) bool { return MeaningOf(name) == unknown },
 			func(name string) bool { return !strings.Contains(name, "offset") },
 		},
@@ -482,6 +483,9 @@ func (c Columns) Likely(header []string, r Role) string {
 		for _, name := range header {
 			plain := ColumnName(name)
 			role, _ := c.Role(plain)
+			if plain == "" && fit(plain) && c.Sample.hasLabels(name) {
+				return Selector(c.Sample.First(), FindName(c.Sample.First(), name))
+			}
 			// A name that quote would escape or shorten could not be pasted into a command.
 			if role == Unused && plain != "" && remarks.Quote(name) == `"`+name+`"` && fit(plain) && (r != KeyRole || c.Sample.mayBeKey(name)) {
 				return strings.TrimSpace(name)

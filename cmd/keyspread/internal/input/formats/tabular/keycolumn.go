@@ -59,6 +59,22 @@ func (t *Table) mayBeKey(name string) bool {
 	return !t.mostCells(column, seriesName.MatchString) && (isID || !hasAmounts && !t.HasClearTimes(column) && t.periodOfKeyColumns() < 0)
 }
 
+// hasLabels reports whether the named column holds text. The table may be nil.
+func (t *Table) hasLabels(name string) bool {
+	return t != nil && len(t.Rows) > 1 && FindName(t.First(), name) >= 0 &&
+		t.mostCells(FindName(t.First(), name), func(cell string) bool { return !IsNumberOrTime(cell) })
+}
+
+// hasKeyCandidate reports whether any column could hold keys. One of many alike, as in shop1,shop2,shop3,shop4, holds counts.
+func (t *Table) hasKeyCandidate() bool {
+	candidates := slices.Clone(t.First())
+	if count, kind := t.series(Columns{}); kind == numberedSeries {
+		parts := Columns{Count: count}.CountParts(t.First())
+		candidates = slices.DeleteFunc(candidates, func(name string) bool { return slices.Contains(parts, FindName(t.First(), name)) })
+	}
+	return slices.ContainsFunc(candidates, t.mayBeKey)
+}
+
 // isConstant reports whether the named column has the same value in all rows.
 func (t *Table) isConstant(name string) bool {
 	column := FindName(t.First(), name)
@@ -103,7 +119,7 @@ func (t Table) periodOfKeyColumns() int {
 
 // NoKeyColumn returns the error for a table in which no column may be the key, or else nil. The table may be nil.
 func (t *Table) NoKeyColumn() *remarks.Error {
-	if t == nil || len(t.Rows) < 2 || len(t.First()) == 0 || slices.ContainsFunc(t.First(), t.mayBeKey) {
+	if t == nil || len(t.Rows) < 2 || len(t.First()) == 0 || t.hasKeyCandidate() {
 		return nil
 	}
 	const shown = 4 // A panel has hundreds of columns, and a few show what they are.
