@@ -94,6 +94,7 @@ var convertedInputs = map[string]struct{ text, key, want string }{
 
 	"a panel":                {text: panel, want: `"a" 500000000 0 | "b" 700000000 0`},
 	"a panel as it is typed": {text: "Time, a, b,\n2026-03-14 10:00:00, 1, 2,\n \n2026-03-14 10:01:00, 4, 5,\n", want: `"a" 500000000 0 | "b" 700000000 0`},
+	"a panel from pandas":    {text: ",Time,a,b\n0,2026-03-14 10:00:00,1,2\n1,2026-03-14 10:01:00,4,5\n", want: `"a" 500000000 0 | "b" 700000000 0`},
 	"a panel with units":     {text: strings.NewReplacer(",1,2", ",1 c/s,2 c/s", ",4,5", ",4 c/s,5 c/s").Replace(panel), want: `"a" 500000000 0 | "b" 700000000 0`},
 	"a panel with a gap":     {text: strings.Replace(panel, ",1,", ",undefined,", 1), want: `"b" 700000000 0 | "a" 400000000 0`},
 	"a panel of series":      {text: strings.Replace(panel, "a,b", `"x{job=""j"",shop=""a""}","x{job=""j"",shop=""b""}"`, 1), want: `"a" 500000000 0 | "b" 700000000 0`},

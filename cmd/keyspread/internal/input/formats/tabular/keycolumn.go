@@ -49,7 +49,7 @@ func (t *Table) mayBeKey(name string) bool {
 		return isID || !isAmountName(name)
 	}
 	column := FindName(t.First(), name)
-	if rowNumberName.MatchString(ColumnName(name)) && t.mostCells(column, celltext.IsCount) && celltext.Distinct(t.Column(column)) == len(t.Rows) {
+	if t.numbersRows(column) {
 		return false
 	}
 	// A version or a code can look like a fraction.
@@ -57,6 +57,12 @@ func (t *Table) mayBeKey(name string) bool {
 		slices.ContainsFunc(t.values(column), func(cell string) bool { return Fraction.MatchString(cell) || celltext.IsRate(cell) })
 	hasAmounts := hasFractions || isAmountName(name) && t.mostCells(column, amountCell.MatchString)
 	return !t.mostCells(column, seriesName.MatchString) && (isID || !hasAmounts && !t.HasClearTimes(column) && t.periodOfKeyColumns() < 0)
+}
+
+// numbersRows reports whether a column has only the numbers of the rows.
+func (t Table) numbersRows(column int) bool {
+	return rowNumberName.MatchString(ColumnName(t.First()[column])) && t.mostCells(column, celltext.IsCount) &&
+		celltext.Distinct(t.Column(column)) == len(t.Rows)
 }
 
 // hasLabels reports whether the named column holds text. The table may be nil.

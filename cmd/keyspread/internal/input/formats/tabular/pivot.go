@@ -52,7 +52,7 @@ func (t Table) keysPivot() (p Pivot, ok bool) {
 	var names []string
 	for i, name := range header {
 		// A spreadsheet also saves the unused columns beside a table.
-		if name = strings.TrimSpace(name); i != period && (name != "" || len(t.values(i)) > 0) {
+		if name = strings.TrimSpace(name); i != period && (name != "" || len(t.values(i)) > 0) && (i > 0 || !t.numbersRows(i)) {
 			names, p.Labels = append(names, name), append(p.Labels, Label{Column: i})
 		}
 	}
