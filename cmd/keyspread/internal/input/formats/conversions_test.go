@@ -59,7 +59,7 @@ var convertedInputs = map[string]struct{ text, key, want string }{
 	"an object with a debt":      {text: "{\n \"a\": 5,\n \"b\": -7\n}\n", want: `x:3:8: count "-7": not a number of records`},
 	"an object of quoted counts": {text: `{"a":"5","b":"7"}`, want: `"a" 5 0 | "b" 7 0`},
 	"an object with a gap":       {text: `{"a":5,"b":null,"c":1}`, want: `count "null": not a number of records`},
-	"counts after a title":       {text: `{"topic":"orders","total":12,"counts":{"a":5,"b":7}}`, want: "the object is no table"},
+	"counts after a title":       {text: `{"topic":"orders","total":12,"counts":{"a":5,"b":7}}`, want: "the object is not a table"},
 	"a count in an object":       {text: `[{"key":"a","stats":{"count":5}},{"key":"b","stats":{"count":7}}]`, want: "add --columns count=stats.count"},
 	"periods in an object":       {text: `[{"key":"a","count":5,"by":{"10:00":1,"10:01":4}}]`, want: `the member "by" seems to hold the counts`},
 	"periods without a count":    {text: `[{"key":"a","by":{"10:00":1,"10:01":4}}]`, want: "if each row is one record, add --columns count=-"},
@@ -83,10 +83,11 @@ var convertedInputs = map[string]struct{ text, key, want string }{
 	"pandas, grouped":               {text: `{"count":{"a":5,"b":7}}`, want: `"a" 5 0 | "b" 7 0`},
 	"pandas, grouped twice":         {text: `{"count":{"(1, 'a')":5,"(2, 'a')":7}}`, want: "the index of the table has several levels"},
 	"pandas, pivoted":               {text: `{"a":{"1773482400000":1,"1773482460000":4},"b":{"1773482400000":2,"1773482460000":5}}`, want: `"a" 500000000 0 | "b" 700000000 0`},
-	"a list after its total":        {text: `{"total":2,"rows":[{"key":"a"}]}`, want: "x:1: the object is no table"},
-	"an empty column":               {text: `{"count":{},"shop":{"0":"a"}}`, want: "the object is no table"},
+	"a list after its total":        {text: `{"total":2,"rows":[{"key":"a"}]}`, want: "x:1: the object is not a table"},
+	"an empty column":               {text: `{"count":{},"shop":{"0":"a"}}`, want: "the object is not a table"},
 	"pandas, cut off":               {text: `{"key":{"0":"a","1":"b"},"count":{"0":5`, want: "the JSON ends in the middle of a value"},
 	"a list for each column":        {text: `{"key":["a","b"],"count":[5,7]}`, want: `"a" 5 0 | "b" 7 0`},
+	"an object for each event":      {text: `{"e1":{"user_id":7,"bytes":5},"e2":{"user_id":7,"bytes":6}}`, want: "as in --key user_id"},
 	"an object for each key":        {text: `{"a":{"count":5,"bytes":50},"b":{"count":7,"bytes":70}}`, want: `"a" 5 50 | "b" 7 70`},
 	"a long column and a short":     {text: `{"key":[` + strings.Repeat(`"a",`, 30000) + `"b"],"count":[5]}`, want: "x:1:120024: the rows or columns of the table do not match"},
 	"records beyond the sample":     {text: strings.Repeat(`{"value":[`+strings.Repeat("1,", 40000)+`1],"key":"a"}`+"\n", 2), want: `"a" 2 0`},
@@ -121,6 +122,12 @@ func TestConversions(t *testing.T) {
 		isError := strings.HasPrefix(got, "x:") || strings.Contains(got, " in x; ")
 		assert.Check(t, got == c.want || isError && strings.Contains(got, c.want), "%s: got %s", name, got)
 	}
+}
+
+func TestRowNumbersOfAPanelAreNamed(t *testing.T) {
+	table, _ := tabular.SampleOfText([]byte("index,Time,a,b\n0,2026-03-14 10:00:00,1,2\n1,2026-03-14 10:01:00,4,5\n")).Table()
+	p, _ := table.FindPivot(tabular.Columns{})
+	assert.DeepEqual(t, p.Unused, []string{"index"})
 }
 
 func TestDrawnTableOfPartitions(t *testing.T) {

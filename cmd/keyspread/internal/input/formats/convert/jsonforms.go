@@ -23,7 +23,7 @@ var (
 	wrapper = regexp.MustCompile(`^\s*\{\s*"\w+"\s*:\s*\[\s*[\[{]`)
 )
 
-// IsJSONDocument reports whether an input is one such value. Several values are records, or keys that are written as JSON.
+// IsJSONDocument reports whether an input is a table in one JSON value. Several values are records, or keys that are written as JSON.
 func IsJSONDocument(start stream.Excerpt) bool {
 	d := jsontext.NewDecoder(bytes.NewReader(start.Text), lenient...)
 	kind := d.PeekKind()
@@ -82,7 +82,7 @@ func objectHeader(start stream.Excerpt) []string {
 // noTable returns the error for an object of another form. One with a list and further members could be only the first page.
 func noTable() *remarks.Error {
 	return &remarks.Error{
-		Problem: "the object is no table, or has more than its rows",
+		Problem: "the object is not a table, or has more than its rows",
 		Fix:     `select the rows, as with jq .data, or write them like [{"key": "acme", "count": 900}] or {"acme": 900, "globex": 40}`,
 	}
 }

@@ -195,12 +195,16 @@ func (f *frame) csv() io.Reader {
 }
 
 // labelColumn names the column with the labels of the rows, by the first row. They are the times if they are the only ones,
-// and the keys if they are the only text, as in {"acme": {"count": 900}}.
+// and the keys if all columns hold counts, as in {"acme": {"count": 900}}.
 func labelColumn(header []string, label string, cells []string) string {
+	holdsCounts := func(name string) bool {
+		role, _ := new(tabular.Columns).Role(name)
+		return role == tabular.CountRole || role == tabular.BytesRole || tabular.LooksLikeTime(name)
+	}
 	switch {
 	case tabular.LooksLikeTime(label) && !slices.ContainsFunc(cells, tabular.LooksLikeTime):
 		return remarks.TimeColumn
-	case tabular.FindName(header, remarks.KeyColumn) < 0 && !tabular.IsNumberOrTime(label) && celltext.Every(cells, tabular.IsNumberOrTime):
+	case !tabular.IsNumberOrTime(label) && celltext.Every(header, holdsCounts):
 		return remarks.KeyColumn
 	}
 	return ""

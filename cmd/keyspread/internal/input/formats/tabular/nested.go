@@ -14,7 +14,7 @@ import (
 // Without them, every key would have one record, or a steady rate.
 
 // NestedCounts returns an error if an unused member of the first row seems to hold the counts of its key.
-// The contents of a record can have any form, so a table with a time has no such member.
+// Rows with a time, and the member that is the value, are not examined: they are records, whose contents can have any form.
 func (t Table) NestedCounts(c Columns) *remarks.Error {
 	header := t.First()
 	if len(t.Rows) < 2 || c.Has(header, TimeRole) || c.Time != "" && c.Time != NoColumn || c.Count == NoColumn {
@@ -26,7 +26,7 @@ func (t Table) NestedCounts(c Columns) *remarks.Error {
 	seeksCount := hasRowPerKey && !hasCount
 	for i, name := range header[:min(len(header), len(t.Rows[1]))] {
 		var content any
-		if c.HasRole(header, i) || name == "value" || name == "payload" || json.Unmarshal([]byte(t.Rows[1][i]), &content) != nil {
+		if c.HasRole(header, i) || FindName(valueNames, name) >= 0 || json.Unmarshal([]byte(t.Rows[1][i]), &content) != nil {
 			continue
 		}
 		object, _ := content.(map[string]any)

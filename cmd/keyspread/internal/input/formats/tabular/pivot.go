@@ -17,7 +17,7 @@ type Pivot struct {
 	Header    []string
 	Labels    []Label
 	Kept      []int
-	Unused    []string // the names of the columns with the totals of a row
+	Unused    []string // the names of the columns with the totals or the numbers of the rows
 	HasKeys   bool     // the labels are keys, and not times
 }
 
@@ -51,8 +51,12 @@ func (t Table) keysPivot() (p Pivot, ok bool) {
 	p = Pivot{Separator: t.Separator, Header: []string{remarks.KeyColumn, panelColumn, header[period]}, Kept: []int{period}, HasKeys: true}
 	var names []string
 	for i, name := range header {
-		// A spreadsheet also saves the unused columns beside a table.
-		if name = strings.TrimSpace(name); i != period && (name != "" || len(t.values(i)) > 0) && (i > 0 || !t.numbersRows(i)) {
+		switch name = strings.TrimSpace(name); {
+		case i == period:
+		case name == "" && len(t.values(i)) == 0: // A spreadsheet also saves the unused columns beside a table.
+		case i == 0 && t.numbersRows(i):
+			p.Unused = append(p.Unused, name)
+		default:
 			names, p.Labels = append(names, name), append(p.Labels, Label{Column: i})
 		}
 	}
